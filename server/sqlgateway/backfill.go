@@ -16,8 +16,8 @@ func ServeBackfill(h node.TaskHost) {
 	})
 }
 
-// BackfillStores returns a sqlserver.Config.Backfill for a cluster. log may be nil.
-func BackfillStores(cluster *node.Cluster, log *slog.Logger) *backfill.Stores {
+// backfillStores returns a sqlserver.Config.Backfill for a cluster. log may be nil.
+func backfillStores(cluster *node.Cluster, log *slog.Logger) *backfill.Stores {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}

@@ -2,11 +2,10 @@
 package sqlgateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-
-	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/pdclient"
@@ -22,10 +21,11 @@ import (
 type Gateway struct {
 	SQL    *sqlserver.Server
 	Client *kvclient.Client
+	// Config is that of SQL, as Start has completed it.
+	Config sqlserver.Config
 	// Traffic counts the bytes that the gateway reads from and writes to the stores.
 	Traffic *insight.Traffic
 	changes *binaryLog // nil if the binary log is disabled
-	etcd    *clientv3.Client
 	serving chan error // receives the result of Serve
 }
 
@@ -37,9 +37,17 @@ const (
 	spillShare, spillBytesMax   = 4, 1 << 30
 )
 
+// ClientConfig has the arguments of kvclient.New.
+type ClientConfig struct {
+	Placement kvclient.Placement
+	Dialer    kvclient.Dialer
+	kvclient.Options
+}
+
 // Start starts a gateway for cluster, whose nodes are in this process or reachable from it. It fills in the fields of c that come
-// from the cluster: the clients, the placement driver, the memory budget and the spill directory.
-func Start(cluster *node.Cluster, c sqlserver.Config) (*Gateway, error) {
+// from the cluster: the clients, the placement driver, the spill directory, and the memory budget unless c has one. Tests observe
+// requests and inject faults through adjust, so that they need no assembly of their own.
+func Start(cluster *node.Cluster, c sqlserver.Config, adjust ...func(*ClientConfig)) (*Gateway, error) {
 	if err := checkVersion(cluster.PD().Features()); err != nil {
 		return nil, fmt.Errorf("SQL gateway: %w", err)
 	}
@@ -47,19 +55,23 @@ func Start(cluster *node.Cluster, c sqlserver.Config) (*Gateway, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &Gateway{etcd: etcd, Traffic: new(insight.Traffic), serving: make(chan error, 1)}
-	dialer := countingDialer{cluster.Dialer(), g.Traffic, cluster.Demand()}
-	g.Client = kvclient.New(cluster.Placement(), dialer, kvclient.Options{
+	g := &Gateway{Traffic: new(insight.Traffic), serving: make(chan error, 1)}
+	c.Memory = cmp.Or(c.Memory, cluster.Memory())
+	client := ClientConfig{cluster.Placement(), countingDialer{cluster.Dialer(), g.Traffic, cluster.Demand()}, kvclient.Options{
 		Logger: c.Logger, Zone: cluster.Zone(), LocalStore: cluster.LocalStore(),
-		IngestBytes: int(cluster.Memory().Share(ingestShare, ingestBytesMax)),
-		FlushBytes:  int(cluster.Memory().Share(flushShare, flushBytesMax)),
-		SpillBytes:  int(cluster.Memory().Share(spillShare, spillBytesMax)),
-		Spill:       transaction.NewSpillSpace(cluster.Spill(), cluster.Memory()),
-	})
+		IngestBytes: int(c.Memory.Share(ingestShare, ingestBytesMax)),
+		FlushBytes:  int(c.Memory.Share(flushShare, flushBytesMax)),
+		SpillBytes:  int(c.Memory.Share(spillShare, spillBytesMax)),
+		Spill:       transaction.NewSpillSpace(cluster.Spill(), c.Memory),
+	}}
+	for _, f := range adjust {
+		f(&client)
+	}
+	g.Client = kvclient.New(client.Placement, client.Dialer, client.Options)
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
 	c.ClusterID, c.Keyspaces, c.Backups = cluster.PD().ClusterID(), cluster.PD().Keyspaces, cluster.Backups()
-	c.DataDir, c.Spill, c.Memory, c.Modules = cluster.Dir(), cluster.Spill(), cluster.Memory(), cluster.Modules()
-	c.Backfill = BackfillStores(cluster, c.Logger)
+	c.DataDir, c.Spill, c.Modules = cluster.Dir(), cluster.Spill(), cluster.Modules()
+	c.Backfill = backfillStores(cluster, c.Logger)
 	if c.LogBin {
 		if g.changes, err = openBinaryLog(c.GatewayID, cluster, g.Client, c.Logger); err != nil {
 			return nil, errors.Join(fmt.Errorf("SQL gateway: %w", err), g.Client.Close(), etcd.Close())
@@ -69,6 +81,7 @@ func Start(cluster *node.Cluster, c sqlserver.Config) (*Gateway, error) {
 	if g.SQL, err = sqlserver.New(c); err != nil {
 		return nil, errors.Join(fmt.Errorf("SQL gateway: %w", err), g.Client.Close(), etcd.Close())
 	}
+	g.Config = c
 	g.changes.run(g.SQL)
 	go func() { g.serving <- g.SQL.Serve(context.Background()) }()
 	return g, nil
@@ -110,5 +123,5 @@ func (g *Gateway) Close(between ...func() error) error {
 	for _, end := range between {
 		err = errors.Join(err, end())
 	}
-	return errors.Join(err, g.Client.Close(), g.etcd.Close())
+	return errors.Join(err, g.Client.Close(), g.Config.Etcd.Close())
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -53,15 +54,16 @@ func startCluster(t testing.TB) {
 	require.NoError(t, err)
 	cleanup(t, func() { require.NoError(t, nodes.Close()) })
 	require.NoError(t, nodes.WaitReady(ctx))
-	c := &testCluster{placement: nodes.Placement(), flushes: flushCounter{Dialer: nodes.Dialer()}}
-	etcd, err := nodes.PD().Etcd()
-	require.NoError(t, err)
-	kv := kvclient.New(c.placement, &c.flushes, kvclient.Options{FlushBytes: 32 << 10})
-	cleanup(t, func() { require.NoError(t, errors.Join(etcd.Close(), kv.Close())) })
-	c.server = startGateway(t, sqlserver.Config{
-		Addr: "127.0.0.1:0", Client: kv, Version: "test", SafePoints: nodes.PD(), Etcd: etcd, GatewayID: "test", Cluster: nodes.PD(),
-		Placement: nodes.PD(), SlowLog: insight.LogFile{Path: filepath.Join(dir, "slow.log")}, Files: serverFiles,
+	c := &testCluster{placement: nodes.Placement()}
+	g, err := sqlgateway.Start(nodes, sqlserver.Config{
+		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", SlowLog: insight.LogFile{Path: filepath.Join(dir, "slow.log")},
+		Files: serverFiles,
+	}, func(client *sqlgateway.ClientConfig) {
+		c.flushes.Dialer, client.Dialer, client.FlushBytes = client.Dialer, &c.flushes, 32<<10
 	})
+	require.NoError(t, err)
+	cleanup(t, func() { require.NoError(t, g.Close()) })
+	c.server = inspect(g.SQL, g.Config)
 	testClusters.Store(t.Name(), c)
 	cleanup(t, func() { testClusters.Delete(t.Name()) })
 }
@@ -91,6 +93,10 @@ func newServer(t testing.TB, cfg sqlserver.Config) *Server {
 	t.Helper()
 	s, err := sqlserver.New(cfg)
 	require.NoError(t, err)
+	return inspect(s, cfg)
+}
+
+func inspect(s *sqlserver.Server, cfg sqlserver.Config) *Server {
 	return &Server{Server: s, cfg: cfg, gw: s.Gateway(), catalog: s.Catalog(), client: cfg.Client}
 }
 

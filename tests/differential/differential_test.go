@@ -20,6 +20,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/tests/sqlgen"
 	"github.com/scree-db/scree/tests/testcluster"
@@ -79,7 +81,11 @@ func (f *fixture) unapplied() (names []string) {
 			names = append(names, id.String())
 		}
 	}
-	if missing := engine.AllFastPaths &^ f.cluster.Nodes.AppliedFastPaths(); missing != 0 {
+	missing := engine.AllFastPaths
+	for _, s := range f.stores {
+		missing &^= s.AppliedFastPaths()
+	}
+	if missing != 0 {
 		names = append(names, missing.String())
 	}
 	return names
@@ -87,10 +93,10 @@ func (f *fixture) unapplied() (names []string) {
 
 // fixture holds the connections of a run.
 type fixture struct {
-	// local shares a process with the stores. remote reaches them over gRPC, which lets them exchange rows.
+	// local shares a process with one of two stores. remote reaches both over gRPC, which lets them exchange rows.
 	local, remote *session
-	oracle        *session             // MySQL; nil without -judge
-	cluster       *testcluster.Cluster // nil with -ours
+	oracle        *session        // MySQL; nil without -judge
+	stores        []*node.Cluster // nil with -ours
 
 	compared, executions, nonEmpty int
 }
@@ -101,8 +107,9 @@ func newFixture(t *testing.T) *fixture {
 		db := open(t, *screeDSN)
 		f.local, f.remote = newSession(t, db), newSession(t, db)
 	} else {
-		c := testcluster.Start(t, testcluster.Options{Stores: 2})
-		f.cluster, f.local, f.remote = c, newSession(t, c.DB), newSession(t, c.Remote())
+		c := testcluster.Start(t, testcluster.Options{Mode: compat.MySQL})
+		f.stores = []*node.Cluster{c.Nodes, c.JoinStore()}
+		f.local, f.remote = newSession(t, c.DB), newSession(t, c.Remote())
 	}
 	f.remote.mustExec(t, "SET tidb_enforce_mpp = ON")
 	if *oracleDSN != "" {
@@ -207,9 +214,10 @@ func (f *fixture) compare(t *testing.T, s sqlgen.Statement, subsets *rand.Rand) 
 func (f *fixture) execute(t *testing.T, on *session, disabled switches, s sqlgen.Statement) result {
 	f.executions++
 	on.mustExec(t, "SET scree_disabled_optimizations = '"+disabled.session.String()+"'")
-	if f.cluster != nil {
-		f.cluster.Nodes.DisableFastPaths(disabled.stores)
-	} else {
+	for _, store := range f.stores {
+		store.DisableFastPaths(disabled.stores)
+	}
+	if f.stores == nil {
 		on.mustExec(t, disabled.setConfig())
 	}
 	return on.run(t, s)

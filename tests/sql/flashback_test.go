@@ -18,30 +18,9 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
 )
-
-// secondGateway is another gateway of the cluster, with a client of its own.
-func secondGateway(t *testing.T, c *testcluster.Cluster) *sql.DB {
-	client := kvclient.New(c.Nodes.Placement(), c.Nodes.Dialer(), kvclient.Options{})
-	gw, err := sqlserver.New(sqlserver.Config{
-		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: c.Nodes.PD(), Etcd: c.Etcd, GatewayID: "second",
-	})
-	require.NoError(t, err)
-	served := make(chan error, 1)
-	go func() { served <- gw.Serve(context.Background()) }()
-	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", gw.Addr()))
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		require.NoError(t, db.Close())
-		require.NoError(t, gw.Close())
-		require.NoError(t, <-served)
-		require.NoError(t, client.Close())
-	})
-	return db
-}
 
 // now is a timestamp of the cluster: what is committed before lies below, what begins later above.
 func now(t *testing.T, c *testcluster.Cluster) uint64 {
@@ -65,7 +44,7 @@ func balances(t *testing.T, db *sql.DB) string {
 func TestFlashbackCluster(t *testing.T) {
 	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
-	other := secondGateway(t, c)
+	other := c.Remote()
 	c.Exec("CREATE TABLE accounts (id INT PRIMARY KEY, balance INT, KEY by_balance (balance))")
 	for id := range 20 {
 		c.Exec(fmt.Sprintf("INSERT INTO accounts VALUES (%d, 100)", id))

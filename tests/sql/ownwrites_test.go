@@ -18,9 +18,8 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/pdclient"
-	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
-	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
 )
@@ -103,29 +102,18 @@ func (s observedStore) RunSender(
 }
 
 // observedGateway starts a gateway that reaches the stores over Arrow Flight, through a writeObserver.
-func observedGateway(t *testing.T, c *testcluster.Cluster) (*sql.DB, *writeObserver) {
-	return observedGatewayOf(t, c, c.Nodes.Placement(), "observed")
+func observedGateway(c *testcluster.Cluster) (*sql.DB, *writeObserver) {
+	return observedGatewayOf(c, c.Nodes.Placement(), "observed")
 }
 
 type placementOf03 struct{ *pdclient.Client }
 
 func (placementOf03) Features() *feature.Gate { return feature.NewGate(3, nil) }
 
-func observedGatewayOf(t *testing.T, c *testcluster.Cluster, placement kvclient.Placement, id string) (*sql.DB, *writeObserver) {
-	dialer, pd := node.NewDialer(), c.Nodes.PD()
-	stores := &writeObserver{Dialer: dialer}
-	client := kvclient.New(placement, stores, kvclient.Options{})
-	gateway, err := sqlserver.New(sqlserver.Config{
-		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: pd, Placement: pd, Cluster: pd,
-		Etcd: c.Etcd, GatewayID: id,
-	})
-	require.NoError(t, err)
-	served := make(chan error, 1)
-	go func() { served <- gateway.Serve(context.Background()) }()
-	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", gateway.Addr()))
-	require.NoError(t, err)
-	t.Cleanup(func() {
-		require.NoError(t, errors.Join(db.Close(), gateway.Close(), <-served, client.Close(), dialer.Close()))
+func observedGatewayOf(c *testcluster.Cluster, placement kvclient.Placement, id string) (*sql.DB, *writeObserver) {
+	stores := new(writeObserver)
+	db, _ := c.StartRemote(id, func(client *sqlgateway.ClientConfig) {
+		stores.Dialer, client.Dialer, client.Placement = client.Dialer, stores, placement
 	})
 	return db, stores
 }
@@ -143,7 +131,7 @@ func TestOwnWritesPushdown(t *testing.T) {
 	insertMany(c, "o", ownRows, func(i int) string { return fmt.Sprintf("(%d, %d, %d, 'row %d')", 2*i, i%97, 2*i, i) })
 	c.Exec("INSERT INTO named SELECT id, k FROM o WHERE id < 800", "INSERT INTO parts SELECT id, k FROM o WHERE id < 800",
 		fmt.Sprintf("SPLIT TABLE o BETWEEN (0) AND (%d) REGIONS 4", 2*ownRows), "ANALYZE TABLE o, named, parts, few")
-	db, stores := observedGateway(t, c)
+	db, stores := observedGateway(c)
 	remote := connectWith(t, db)
 
 	t.Run("in process", func(t *testing.T) { compareOwnWrites(t, connectWith(t, c.DB), 1) })
@@ -160,7 +148,7 @@ func TestOwnWritesPushdown(t *testing.T) {
 		require.Positive(t, stores.sends.Load())
 	})
 	t.Run("cluster version 0.3", func(t *testing.T) {
-		db, stores := observedGatewayOf(t, c, placementOf03{c.Nodes.PD()}, "older")
+		db, stores := observedGatewayOf(c, placementOf03{c.Nodes.PD()}, "older")
 		compareOwnWrites(t, connectWith(t, db), 4)
 		compareOwnWrites(t, connectWith(t, db, exchanged), 5)
 		require.Zero(t, stores.requests.Load()+stores.sends.Load())

@@ -18,7 +18,7 @@ func (placementOf05) Features() *feature.Gate { return feature.NewGate(5, nil) }
 func TestExtendedViewsNeedClusterVersion(t *testing.T) {
 	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{})
-	older, _ := observedGatewayOf(t, c, placementOf05{c.Nodes.PD()}, "older")
+	older, _ := observedGatewayOf(c, placementOf05{c.Nodes.PD()}, "older")
 	for _, text := range []string{
 		"CREATE TABLE t (id INT PRIMARY KEY, g INT)",
 		"CREATE MATERIALIZED VIEW plain AS SELECT a.g, AVG(b.g) FROM t a JOIN t b ON a.g = b.id GROUP BY a.g",

@@ -1,4 +1,5 @@
-// Package testcluster starts whole clusters with a MySQL gateway in the test's process, on free loopback ports.
+// Package testcluster starts whole clusters with a MySQL gateway in the test's process, on free loopback ports. Its gateways are
+// assembled by package sqlgateway, like those of production.
 package testcluster
 
 import (
@@ -8,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -25,6 +27,7 @@ import (
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/columnar/replicas"
@@ -37,6 +40,7 @@ type Options struct {
 	Stores int
 	Raft   raftstore.Config
 	GC     garbage.Options
+	Mode   compat.Mode
 	GCTick time.Duration // see sqlserver.Config
 	// ColumnsRowsMin is how many rows a scan must read for a store to copy them by columns, see replicas.Options.
 	ColumnsRowsMin int64
@@ -60,13 +64,14 @@ var quiet = sync.OnceFunc(func() { zaplog.ReplaceGlobals(slog.New(slog.DiscardHa
 // Cluster is a running cluster.
 type Cluster struct {
 	t       testing.TB
-	tls     *certificate.Mutual
+	options node.ClusterOptions
+	joined  []*node.Cluster
 	Nodes   *node.Cluster
 	Client  *kvclient.Client
 	Etcd    *clientv3.Client
 	Gateway *sqlserver.Server
 	DB      *sql.DB
-	served  chan error
+	gateway *sqlgateway.Gateway
 }
 
 // Start starts a cluster, which ends with the test if nobody calls Stop before.
@@ -80,25 +85,18 @@ func Start(t testing.TB, o Options) *Cluster {
 		o.Backfill = sqlgateway.ServeBackfill
 	}
 	ctx := context.Background()
-	nodes, err := node.StartCluster(ctx, node.ClusterOptions{Dir: o.Dir, Stores: max(1, o.Stores), Raft: o.Raft, GC: o.GC, TLS: o.TLS,
+	options := node.ClusterOptions{Dir: o.Dir, Stores: max(1, o.Stores), Raft: o.Raft, GC: o.GC, TLS: o.TLS,
 		Access: o.Access, Plans: sqlgateway.CompilePlans, Functions: sqlgateway.Functions, Backfill: o.Backfill,
-		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), Columnar: replicas.Options{RowsMin: o.ColumnsRowsMin}}})
+		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), Columnar: replicas.Options{RowsMin: o.ColumnsRowsMin}}}
+	nodes, err := node.StartCluster(ctx, options)
 	require.NoError(t, err)
 	require.NoError(t, nodes.WaitReady(ctx))
-	client := kvclient.New(nodes.Placement(), nodes.Dialer(), kvclient.Options{LocalStore: nodes.LocalStore()})
-	c := &Cluster{t: t, tls: o.TLS, Nodes: nodes, Client: client, served: make(chan error, 1)}
-	c.Etcd, err = nodes.PD().Etcd()
+	g, err := sqlgateway.Start(nodes, sqlserver.Config{
+		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", GCTick: o.GCTick, Changes: o.Changes, Memory: o.Memory,
+		Compatibility: compat.Settings{Mode: o.Mode},
+	})
 	require.NoError(t, err)
-	cfg := sqlserver.Config{
-		Addr: "127.0.0.1:0", Client: c.Client, Version: "test", SafePoints: nodes.PD(), Placement: nodes.PD(), Cluster: nodes.PD(), Etcd: c.Etcd, GatewayID: "test", GCTick: o.GCTick,
-		Changes: o.Changes, Modules: nodes.Modules(), ClusterID: nodes.PD().ClusterID(),
-	}
-	if o.Memory != nil {
-		cfg.Memory, cfg.Spill = o.Memory, nodes.Spill()
-	}
-	c.Gateway, err = sqlserver.New(cfg)
-	require.NoError(t, err)
-	go func() { c.served <- c.Gateway.Serve(ctx) }()
+	c := &Cluster{t: t, options: options, Nodes: nodes, Client: g.Client, Etcd: g.Config.Etcd, Gateway: g.SQL, gateway: g}
 	c.DB, err = sql.Open("mysql", c.DSN("test"))
 	require.NoError(t, err)
 	t.Cleanup(c.Stop)
@@ -120,22 +118,42 @@ func (c *Cluster) Remote() *sql.DB {
 // RemoteThrough is Remote for a gateway that reaches the stores through a wrapper of its dialer, which can inject faults.
 func (c *Cluster) RemoteThrough(wrap func(kvclient.Dialer) kvclient.Dialer) *sql.DB {
 	c.t.Helper()
-	dialer := node.NewDialer()
-	dialer.UseTLS(c.tls)
-	client := kvclient.New(c.Nodes.Placement(), wrap(dialer), kvclient.Options{})
-	gateway, err := sqlserver.New(sqlserver.Config{
-		Addr: "127.0.0.1:0", Client: client, Version: "test", SafePoints: c.Nodes.PD(), Placement: c.Nodes.PD(), Cluster: c.Nodes.PD(), Etcd: c.Etcd, GatewayID: "remote",
-		Spill: c.Nodes.Spill(), ClusterID: c.Nodes.PD().ClusterID(), Backfill: sqlgateway.BackfillStores(c.Nodes, nil),
-	})
-	require.NoError(c.t, err)
-	served := make(chan error, 1)
-	go func() { served <- gateway.Serve(context.Background()) }()
-	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test?multiStatements=true", gateway.Addr()))
-	require.NoError(c.t, err)
-	c.t.Cleanup(func() {
-		require.NoError(c.t, errors.Join(db.Close(), gateway.Close(), <-served, client.Close(), dialer.Close()))
-	})
+	db, _ := c.StartRemote("remote", func(client *sqlgateway.ClientConfig) { client.Dialer = wrap(client.Dialer) })
 	return db
+}
+
+// StartRemote is Remote for a gateway with a name and an adjusted client. stop ends it before the test does.
+func (c *Cluster) StartRemote(id string, adjust ...func(*sqlgateway.ClientConfig)) (db *sql.DB, stop func()) {
+	c.t.Helper()
+	dialer := node.NewDialer()
+	dialer.UseTLS(c.options.TLS)
+	remote := func(client *sqlgateway.ClientConfig) {
+		client.Dialer, client.LocalStore = dialer, kvclient.LocalStore{}
+	}
+	cfg := sqlserver.Config{Addr: "127.0.0.1:0", Version: "test", GatewayID: id, Memory: executor.NewMemory(0)}
+	g, err := sqlgateway.Start(c.Nodes, cfg, slices.Insert(adjust, 0, remote)...)
+	require.NoError(c.t, err)
+	db, err = sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test?multiStatements=true", g.SQL.Addr()))
+	require.NoError(c.t, err)
+	stop = sync.OnceFunc(func() { require.NoError(c.t, errors.Join(g.Close(), dialer.Close())) })
+	c.t.Cleanup(func() {
+		require.NoError(c.t, db.Close())
+		stop()
+	})
+	return db, stop
+}
+
+// JoinStore adds a store that the gateway reaches as one in another process, until the test ends. With one store of its own, the
+// gateway then has a local and a remote store, like that of a node.
+func (c *Cluster) JoinStore() *node.Cluster {
+	c.t.Helper()
+	o := c.options
+	o.Dir, o.Stores, o.PDAddrs = c.t.TempDir(), 1, []string{c.Nodes.PDAddr()}
+	joined, err := node.StartCluster(context.Background(), o)
+	require.NoError(c.t, err)
+	c.joined = append(c.joined, joined)
+	c.t.Cleanup(c.Stop) // before the directory is removed
+	return joined
 }
 
 // WaitColumns waits for the columns that past queries have the stores make.
@@ -161,9 +179,12 @@ func (c *Cluster) Stop() {
 	if c.DB == nil {
 		return
 	}
-	err := errors.Join(c.DB.Close(), c.Gateway.Close(), <-c.served, c.Client.Close(), c.Etcd.Close(), c.Nodes.Close())
+	err := errors.Join(c.DB.Close(), c.gateway.Close())
+	for _, joined := range c.joined {
+		err = errors.Join(err, joined.Close())
+	}
 	c.DB = nil
-	require.NoError(c.t, err)
+	require.NoError(c.t, errors.Join(err, c.Nodes.Close()))
 }
 
 // Exec runs statements that must succeed.

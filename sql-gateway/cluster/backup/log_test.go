@@ -3,7 +3,6 @@ package backup_test
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -23,6 +22,7 @@ import (
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -63,23 +63,12 @@ func newFixture(t *testing.T) *fixture {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
 	require.NoError(t, cluster.WaitReady(ctx))
-	r := &fixture{T: t, cluster: cluster}
-	r.client = kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
-	t.Cleanup(func() { require.NoError(t, r.client.Close()) })
-	etcd, err := cluster.PD().Etcd()
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
-	r.etcd = etcd
-	server, err := sqlserver.New(sqlserver.Config{
-		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
-		SafePoints: cluster.PD(), Placement: cluster.PD(), Etcd: etcd, ClusterID: cluster.PD().ClusterID(),
-		GatewayID: "test", Files: serverFiles(dir), Spill: cluster.Spill(), Backups: cluster.Backups(),
+	g, err := sqlgateway.Start(cluster, sqlserver.Config{
+		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", Files: serverFiles(dir),
 	})
 	require.NoError(t, err)
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(ctx) }()
-	t.Cleanup(func() { require.NoError(t, errors.Join(server.Close(), <-served)) })
-	r.server, r.addr = server, server.Addr().String()
+	t.Cleanup(func() { require.NoError(t, g.Close()) })
+	r := &fixture{T: t, cluster: cluster, client: g.Client, etcd: g.Config.Etcd, server: g.SQL, addr: g.SQL.Addr().String()}
 	r.db = r.connectAs("root")
 	r.location, err = objectstore.Open(filepath.Join(dir, "location"))
 	require.NoError(t, err)

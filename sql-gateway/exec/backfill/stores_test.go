@@ -6,7 +6,6 @@ package backfill_test
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -24,8 +23,6 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/exec/backfill"
-	"github.com/scree-db/scree/sql-gateway/sqlserver"
-	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
@@ -359,7 +356,7 @@ func TestStoresCopyInParts(t *testing.T) {
 		}
 		return nil
 	})
-	db, stop := f.startGateway(t)
+	db, stop := f.StartRemote("stops")
 	go func() { ended <- exec(db, alter) }()
 	select {
 	case <-ingesting:
@@ -371,21 +368,4 @@ func TestStoresCopyInParts(t *testing.T) {
 	require.Eventually(t, func() bool { return exec(f.DB, "select a from t force index (u, v) limit 1") == nil },
 		time.Minute, 10*time.Millisecond)
 	f.requireConsistent(t, "t")
-}
-
-// startGateway starts another gateway that uses the stores.
-func (f *fixture) startGateway(t *testing.T) (db *sql.DB, stop func()) {
-	dialer := node.NewDialer()
-	client := kvclient.New(f.Nodes.Placement(), dialer, kvclient.Options{})
-	gateway, err := sqlserver.New(sqlserver.Config{
-		Addr: "127.0.0.1:0", Client: client, Etcd: f.Etcd, GatewayID: "stops", Backfill: sqlgateway.BackfillStores(f.Nodes, nil),
-	})
-	require.NoError(t, err)
-	served := make(chan error, 1)
-	go func() { served <- gateway.Serve(context.Background()) }()
-	db, err = sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", gateway.Addr()))
-	require.NoError(t, err)
-	stop = sync.OnceFunc(func() { require.NoError(t, errors.Join(gateway.Close(), <-served, client.Close(), dialer.Close())) })
-	t.Cleanup(func() { stop(); require.NoError(t, db.Close()) })
-	return db, stop
 }

@@ -21,10 +21,10 @@ import (
 
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/protocol/console"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 const password = "s3cret"
@@ -57,32 +57,24 @@ func withConsoles(run func() int) (code int, err error) {
 	if err := cluster.WaitReady(ctx); err != nil {
 		return 1, err
 	}
-	kv := kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{})
-	defer func() { err = errors.Join(err, kv.Close()) }()
-	etcd, err := cluster.PD().Etcd()
-	if err != nil {
-		return 1, err
-	}
-	defer func() { err = errors.Join(err, etcd.Close()) }()
 	for i, at := range []**httptest.Server{&open, &locked} {
-		cfg := sqlserver.Config{Addr: "127.0.0.1:0", Client: kv, Version: "test", Etcd: etcd, GatewayID: fmt.Sprint(i), Cluster: cluster.PD(), Placement: cluster.PD(),
+		cfg := sqlserver.Config{Addr: "127.0.0.1:0", Version: "test", GatewayID: fmt.Sprint(i),
 			SlowLog: insight.LogFile{Path: fmt.Sprintf("%s/slow-%d.log", dir, i)}}
 		if i == 1 {
 			cfg.RootPassword = password
 		}
-		server, err := sqlserver.New(cfg)
+		g, err := sqlgateway.Start(cluster, cfg)
 		if err != nil {
 			return 1, err
 		}
-		served := make(chan error, 1)
-		go func() { served <- server.Serve(ctx) }()
+		server := g.SQL
 		c, err := console.New(console.Options{Server: server, Hosts: []string{"db.example"}, Files: cluster.Spill(),
 			Scheduling: &console.Scheduling{PD: cluster.PD(), Administer: server.Administer}})
 		if err != nil {
 			return 1, err
 		}
 		*at = httptest.NewServer(c)
-		defer func() { (*at).Close(); c.Close(); err = errors.Join(err, server.Close(), <-served) }()
+		defer func() { (*at).Close(); c.Close(); err = errors.Join(err, g.Close()) }()
 	}
 	return run(), nil
 }
@@ -216,6 +208,8 @@ func TestMaterializedViews(t *testing.T) {
 
 // Every part of the page gets what it asks for, and what the page asks does not count as work.
 func TestViews(t *testing.T) {
+	run(t, "CREATE TABLE listed (id INT PRIMARY KEY)", 0)
+	t.Cleanup(func() { run(t, "DROP TABLE listed", 0) })
 	run(t, "SELECT 'counts'", 0)
 	for _, view := range []string{"cluster", "stores", "memory", "databases", "tables", "statements", "slow", "running", "jobs", "regions", "names",
 		"columnar", "matviews", "backups"} {

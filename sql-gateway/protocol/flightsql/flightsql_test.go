@@ -29,9 +29,9 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/server/sqlgateway"
 	scree "github.com/scree-db/scree/sql-gateway/protocol/flightsql"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 const password = "s3cret"
@@ -67,23 +67,12 @@ func withService(run func() int) (code int, err error) {
 	if err := cluster.WaitReady(ctx); err != nil {
 		return 1, err
 	}
-	kv := kvclient.New(cluster.Placement(), cluster.Dialer(), kvclient.Options{})
-	defer func() { err = errors.Join(err, kv.Close()) }()
-	etcd, err := cluster.PD().Etcd()
+	g, err := sqlgateway.Start(cluster, sqlserver.Config{Addr: "127.0.0.1:0", Version: "test", RootPassword: password})
 	if err != nil {
 		return 1, err
 	}
-	defer func() { err = errors.Join(err, etcd.Close()) }()
-	server, err := sqlserver.New(sqlserver.Config{
-		Addr: "127.0.0.1:0", Client: kv, Version: "test", Etcd: etcd, Cluster: cluster.PD(), Placement: cluster.PD(),
-		RootPassword: password, Spill: cluster.Spill(),
-	})
-	if err != nil {
-		return 1, err
-	}
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(ctx) }()
-	defer func() { err = errors.Join(err, server.Close(), <-served) }()
+	defer func() { err = errors.Join(err, g.Close()) }()
+	server := g.SQL
 	service, err := scree.Start("127.0.0.1:0", server, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return 1, err

@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -71,41 +72,36 @@ func newFixture(t *testing.T, stores int) *fixture {
 
 // newFixtureVia returns a fixture whose gateway reaches the stores through via.
 func newFixtureVia(t *testing.T, stores int, via func(kvclient.Dialer) kvclient.Dialer) *fixture {
-	return startFixture(t, stores, via, false)
+	return startFixture(t, stores, via, 0)
 }
 
 // newServingFixture returns a fixture whose gateway serves the log to its clients.
-func newServingFixture(t *testing.T) *fixture {
-	return startFixture(t, 1, func(d kvclient.Dialer) kvclient.Dialer { return d }, true)
+func newServingFixture(t *testing.T, stallTimeout time.Duration) *fixture {
+	return startFixture(t, 1, func(d kvclient.Dialer) kvclient.Dialer { return d }, stallTimeout)
 }
 
-func startFixture(t *testing.T, stores int, via func(kvclient.Dialer) kvclient.Dialer, serves bool) *fixture {
+// startFixture serves the log unless stallTimeout is 0.
+func startFixture(t *testing.T, stores int, via func(kvclient.Dialer) kvclient.Dialer, stallTimeout time.Duration) *fixture {
 	ctx := context.Background()
 	cluster, err := node.StartCluster(ctx, node.ClusterOptions{Dir: t.TempDir(), Stores: stores})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
 	require.NoError(t, cluster.WaitReady(ctx))
 	r := &fixture{T: t, cluster: cluster, set: changes.Settings{FileBytes: 1 << 20}}
-	r.client = kvclient.New(cluster.Placement(), via(cluster.Dialer()), kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
+	dialer := via(cluster.Dialer())
+	r.client = kvclient.New(cluster.Placement(), dialer, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(func() { require.NoError(t, r.client.Close()) })
 	r.log = r.open("writer")
+	r.log.StallTimeout = stallTimeout
 	require.NoError(t, r.log.Start(ctx))
-	etcd, err := cluster.PD().Etcd()
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, etcd.Close()) })
-	cfg := sqlserver.Config{
-		Addr: "127.0.0.1:0", Client: r.client, Version: "test",
-		SafePoints: cluster.PD(), Etcd: etcd, GatewayID: "test", Spill: cluster.Spill(),
-	}
-	if serves {
+	cfg := sqlserver.Config{Addr: "127.0.0.1:0", Version: "test", GatewayID: "test"}
+	if stallTimeout > 0 {
 		cfg.Changes = r.log
 	}
-	server, err := sqlserver.New(cfg)
+	g, err := sqlgateway.Start(cluster, cfg, func(client *sqlgateway.ClientConfig) { client.Dialer = dialer })
 	require.NoError(t, err)
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(ctx) }()
-	t.Cleanup(func() { require.NoError(t, errors.Join(server.Close(), <-served)) })
-	r.db, err = sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test?multiStatements=true", server.Addr()))
+	t.Cleanup(func() { require.NoError(t, g.Close()) })
+	r.db, err = sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test?multiStatements=true", g.SQL.Addr()))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, r.db.Close()) })
 	r.reader, err = r.log.Read(ctx, 1)

@@ -15,8 +15,7 @@ import (
 // checkpoint shows that the writer keeps failing, or that there is none. A writer that cannot even record its failure does not
 // renew its lease either.
 
-// stallTimeout is how long the writer must have been failing or absent before waits end. It is a variable for tests.
-var stallTimeout = 10 * time.Second
+const defaultStallTimeout = 10 * time.Second
 
 // failure describes the failed attempts since the log last advanced.
 type failure struct {
@@ -65,6 +64,7 @@ func (s *Store) recordFailure(ctx context.Context, cause error) {
 
 // stallDetector examines the checkpoints that one wait sees.
 type stallDetector struct {
+	timeout time.Duration
 	beginTS uint64
 	begin   time.Time // of the wait, like beginTS
 	expires uint64    // the latest expiry of a lease so far
@@ -73,11 +73,11 @@ type stallDetector struct {
 // check returns a *StalledError if the wait must end. It ignores what happened before the wait, because a writer may just have
 // been repaired or started.
 func (d *stallDetector) check(c *checkpoint) error {
-	if f := c.Failure; f.Last > d.beginTS && f.Last >= tso.Add(f.First, stallTimeout) {
+	if f := c.Failure; f.Last > d.beginTS && f.Last >= tso.Add(f.First, d.timeout) {
 		return &StalledError{Writer: c.Writer, Cause: f.Error, Complete: tso.Time(c.TS)}
 	}
 	d.expires = max(d.expires, c.Expires, d.beginTS)
-	if tso.Add(d.beginTS, time.Since(d.begin)) > tso.Add(d.expires, stallTimeout) {
+	if tso.Add(d.beginTS, time.Since(d.begin)) > tso.Add(d.expires, d.timeout) {
 		return &StalledError{Complete: tso.Time(c.TS)}
 	}
 	return nil

@@ -36,8 +36,8 @@ func (s failingSizer) Size(ctx context.Context, t *changes.Transaction) (uint64,
 
 // Waits end with the error of a writer at another gateway that keeps failing, and succeed again once it has recovered.
 func TestWaitsEndWhileWriterFails(t *testing.T) {
-	changes.SetStallTimeout(t, time.Second)
-	r := newServingFixture(t)
+	t.Parallel()
+	r := newServingFixture(t, time.Second)
 	var broken atomic.Bool
 	broken.Store(true)
 	writer := r.open("writer")
@@ -63,8 +63,8 @@ func TestWaitsEndWhileWriterFails(t *testing.T) {
 
 // Without a writer, every statement that waits for it ends with an error.
 func TestWaitsEndWithoutWriter(t *testing.T) {
-	changes.SetStallTimeout(t, 100*time.Millisecond)
-	r := newServingFixture(t)
+	t.Parallel()
+	r := newServingFixture(t, 100*time.Millisecond)
 	for _, statement := range waitingStatements { // the first one outlasts the lease of the log's creator
 		_, err := r.db.Exec(statement)
 		require.ErrorContains(t, err, "no gateway writes it", statement)
@@ -73,8 +73,8 @@ func TestWaitsEndWithoutWriter(t *testing.T) {
 
 // KILL and max_execution_time end the wait of every statement.
 func TestWaitsAreInterrupted(t *testing.T) {
-	changes.SetStallTimeout(t, time.Hour)
-	r := newServingFixture(t)
+	t.Parallel()
+	r := newServingFixture(t, time.Hour)
 	conn, err := r.db.Conn(t.Context())
 	require.NoError(t, err)
 	defer func() { require.NoError(t, conn.Close()) }()

@@ -34,6 +34,8 @@ type Options struct {
 	// BeginExpiry, if not nil, is called before files are purged under the Settings. They are kept for now unless ok is true; end is
 	// then called after the purge.
 	BeginExpiry func() (end func(), ok bool)
+	// StallTimeout is how long the writer must have been failing or absent before waits for it end. The default is 10 s.
+	StallTimeout time.Duration
 	// Memory and Spill are used to sort changed rows. If they are nil, the rows must fit in memory.
 	Memory *executor.Memory
 	Spill  *spill.Dir
@@ -171,7 +173,8 @@ func (s *Store) State(ctx context.Context) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	detector, stalled := stallDetector{beginTS: now, begin: time.Now()}, error(nil)
+	detector := stallDetector{timeout: cmp.Or(s.StallTimeout, defaultStallTimeout), beginTS: now, begin: time.Now()}
+	var stalled error
 	c, err := s.await(ctx, func(c *checkpoint) bool {
 		if c.TS < now {
 			stalled = detector.check(c)
