@@ -225,10 +225,11 @@ func (c *Config) setChecked(key, text string) error {
 type overridden struct {
 	Config
 	applied  map[string]bool   // the keys whose value is that of an override
-	problems map[string]string // by key: why its override is not applied
+	problems map[string]string // by key: why its override, or a part of it, is not applied
 }
 
-// withOverrides applies the overrides that concern a process, in order. It skips values that this release does not accept.
+// withOverrides applies the overrides that concern a process, in order. It skips values that this release does not accept. Of a
+// list, it skips only the items that it does not accept.
 func (c Config) withOverrides(list setting.Overrides, concerns func(setting.Override) bool) overridden {
 	out := overridden{c, make(map[string]bool), make(map[string]string)}
 	for _, o := range list {
@@ -238,10 +239,23 @@ func (c Config) withOverrides(list setting.Overrides, concerns func(setting.Over
 		next := out.Config
 		if err := next.setChecked(o.Name, *o.Value); err != nil {
 			out.problems[o.Name] = err.Error()
+			if known := out.knownItems(o.Name, *o.Value); known != "" && next.setChecked(o.Name, known) == nil {
+				out.Config, out.applied[o.Name] = next, true
+				out.problems[o.Name] += "; the other names are applied"
+			}
 			continue
 		}
 		out.Config, out.applied[o.Name] = next, true
 		delete(out.problems, o.Name)
 	}
 	return out
+}
+
+// knownItems returns the items of a stored list that are valid by themselves. It returns "" for a key that is not a list.
+func (c Config) knownItems(key, text string) string {
+	if c.fields()[key].Kind() != reflect.Slice {
+		return ""
+	}
+	invalid := func(item string) bool { return c.setChecked(key, item) != nil }
+	return strings.Join(slices.DeleteFunc(strings.Split(text, ","), invalid), ",")
 }

@@ -95,6 +95,11 @@ func TestPrecedenceOfOverrides(t *testing.T) {
 	c := store.file.withOverrides(list, store.concerns)
 	require.Equal(t, store.file, c.Config)
 	require.Len(t, c.problems, 2)
+
+	const key = "storage.disabled-optimizations"
+	c = store.file.withOverrides(setting.Overrides{override("tikv", "", key, "dead_spans,of_the_future,version_log")}, store.concerns)
+	require.Equal(t, []string{"dead_spans", "version_log"}, c.Storage.DisabledOptimizations)
+	require.Contains(t, c.problems[key], "of_the_future")
 }
 
 func getPage(t *testing.T, h http.Handler, target string) string {

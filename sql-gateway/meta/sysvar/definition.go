@@ -44,6 +44,8 @@ type Definition struct {
 	oneOf    []string
 	// validate, if set, runs after the type check. It rejects unsupported values and returns the others in canonical form.
 	validate func(name, val string) (string, error)
+	// isList is true if the value is a set of names, separated by commas.
+	isList bool
 	// warnOnlyIf names a boolean variable. While that is ON, an error from validate becomes a warning.
 	warnOnlyIf string
 	// alias is another name of the same variable.

@@ -3,6 +3,8 @@ package sysvar
 import (
 	"context"
 	"maps"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -190,11 +192,21 @@ func (g *Globals) change(to map[string]string) {
 }
 
 // validateStored checks a stored value and returns it in canonical form. A gateway of another release may have stored a variable or
-// value that this release does not support.
+// value that this release does not support. A list keeps the names that this release knows, if there are any.
 func validateStored(name, val string) (string, bool) {
 	d, known := Lookup(name)
 	if !known || d.CheckScope(true) != nil {
 		return "", false
+	}
+	if d.isList {
+		names := slices.DeleteFunc(strings.Split(val, ","), func(item string) bool {
+			_, _, err := d.Check(item)
+			return err != nil
+		})
+		if len(names) == 0 {
+			return "", false
+		}
+		val = strings.Join(names, ",")
 	}
 	val, _, err := d.Check(val)
 	return val, err == nil

@@ -30,6 +30,22 @@ func TestFollowUnknownGlobals(t *testing.T) {
 	require.Equal(t, map[string]string{"wait_timeout": "5"}, follow(nil))
 }
 
+// A stored list keeps its other names if one is unknown. SET refuses the same list.
+func TestFollowListWithUnknownName(t *testing.T) {
+	for _, c := range []struct{ name, stored, want string }{
+		{"scree_disabled_optimizations", "columnar_replica,of_the_future,operator_reuse", "columnar_replica,operator_reuse"},
+		{"sql_mode", "NEW_MODE,ANSI_QUOTES,NO_ZERO_DATE", "ANSI_QUOTES,NO_ZERO_DATE"},
+	} {
+		g := NewGlobals(Options{})
+		g.Follow(map[string]coordination.Variable{c.name: {Value: c.stored}})
+		require.Equal(t, c.want, g.text(c.name))
+		g.Follow(map[string]coordination.Variable{c.name: {Revision: 1}})
+		require.Empty(t, g.text(c.name))
+		_, _, err := definitions[c.name].Check(c.stored)
+		require.Error(t, err)
+	}
+}
+
 // Defaults yield to stored values, apply when those are reset, and are undone by the next call.
 func TestSetDefaults(t *testing.T) {
 	g := NewGlobals(Options{})

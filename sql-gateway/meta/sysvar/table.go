@@ -143,7 +143,7 @@ var effective = []*Definition{
 	number("max_join_size", maxInt63, 1, maxInt63),
 	onOff("sql_auto_is_null", "OFF").means(unsupportedValues("ON")).but("tidb_enable_noop_functions"),
 	onOff("sql_big_selects", "ON"),
-	text("sql_mode", defaultSQLMode).means(checkSQLMode),
+	text("sql_mode", defaultSQLMode).listOf(checkSQLMode),
 	onOff("sql_notes", "ON"),
 	onOff("sql_require_primary_key", "OFF"),
 	onOff("sql_safe_updates", "OFF"),
@@ -159,7 +159,7 @@ var effective = []*Definition{
 	// Resources
 	number("tidb_broadcast_join_threshold_count", BroadcastRows, 0, 1<<31),
 	number("tidb_broadcast_join_threshold_size", BroadcastBytes, 0, BroadcastBytes),
-	text("scree_disabled_optimizations", "").means(checkOptimizations),
+	text("scree_disabled_optimizations", "").listOf(checkOptimizations),
 	onOff("tidb_allow_mpp", "ON"),
 	onOff("tidb_enforce_mpp", "OFF"),
 	number("tidb_distsql_scan_concurrency", 0, 0, 256),
@@ -286,3 +286,9 @@ func (d *Definition) means(check func(name, val string) (string, error)) *Defini
 func (d *Definition) but(unless string) *Definition { d.warnOnlyIf = unless; return d }
 
 func (d *Definition) ofGC() *Definition { d.gc = true; return d.only(Global) }
+
+// listOf is means for a set of names.
+func (d *Definition) listOf(check func(name, val string) (string, error)) *Definition {
+	d.isList = true
+	return d.means(check)
+}
