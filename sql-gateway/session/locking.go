@@ -24,7 +24,7 @@ import (
 func (r readSession) Lock(l *exec.RowLock, rows executor.Operator) (executor.Operator, error) {
 	locks := record.LockOf(l.Clause, r.e.s.vars)
 	for _, t := range l.Tables {
-		if err := (triggerRunner(r)).Writes(t.Table); err != nil && !locks.Shared {
+		if err := triggerRunner(r).locks(t.Table, locks); err != nil {
 			return nil, errors.Join(err, rows.Close())
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -100,4 +101,12 @@ func (t triggerRunner) Writes(table *schema.Table) error {
 		}
 	}
 	return nil
+}
+
+// locks is Writes for a locking read. Only an exclusive lock counts as a modification.
+func (t triggerRunner) locks(table *schema.Table, lock record.Lock) error {
+	if lock.Shared {
+		return nil
+	}
+	return t.Writes(table)
 }
