@@ -81,10 +81,10 @@ func build(pkg string) (executable string, err error) {
 	return executable, nil
 }
 
-// Go returns a go build or go run command. With -trimpath, the sources of a release in another directory share the build cache.
-// Omitting the symbols shortens linking.
+// Go returns a go build or go run command. It has the Makefile's compiler flags also outside make, and so shares its build cache.
+// With -trimpath, the sources of a release in another directory do too. Omitting the symbols shortens linking.
 func Go(verb string, args ...string) *exec.Cmd {
-	cmd := exec.Command("go", append([]string{verb, "-trimpath", "-ldflags=-s -w"}, args...)...)
+	cmd := exec.Command("go", append([]string{verb, "-trimpath", "-gcflags=all=-dwarf=false", "-ldflags=-s -w"}, args...)...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	return cmd
 }
