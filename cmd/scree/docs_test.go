@@ -170,9 +170,9 @@ func TestConfigTemplate(t *testing.T) {
 	require.Equal(t, want, c)
 }
 
-var releaseRow = regexp.MustCompile(`(?m)^\| (\d+\.\d+\.\d+) \| ([^|]+) \| \d+ \|$`)
+var releaseRow = regexp.MustCompile(`(?m)^\| (\d+\.\d+\.\d+) \| ([^|]+) \| (\d+) \|$`)
 
-// The table of releases agrees with the commits of the upgrade tests, with nextVersion and with the changelog.
+// The table of releases agrees with the commits and data of the upgrade tests, with nextVersion and with the changelog.
 func TestDocsReleases(t *testing.T) {
 	all := pages(t)
 	listed, err := os.ReadFile("../../tests/process/testdata/releases")
@@ -182,6 +182,7 @@ func TestDocsReleases(t *testing.T) {
 	require.Len(t, rows, len(commits)+1)
 	for i, commit := range commits {
 		require.True(t, strings.HasPrefix(commit, rows[i][2]), "release %s is commit %s", rows[i][1], commit)
+		require.FileExists(t, "../../tests/process/testdata/format-"+rows[i][3]+".tar.zst")
 	}
 	require.Equal(t, nextVersion, rows[len(commits)][1])
 	for _, row := range rows {

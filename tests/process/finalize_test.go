@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/tests/launch"
 )
 
@@ -22,8 +23,13 @@ const newSyntax = "CREATE PROCEDURE new_syntax() (SELECT v FROM account) FOR UPD
 // requireGated checks that a cluster of new processes still has the old version.
 func (u *upgrade) requireGated() {
 	state := ctl(u.t, u.pd, "upgrade")[0]
-	require.Equal(u.t, false, state["finalized"])
+	require.Equal(u.t, u.version.String(), state["cluster_version"])
+	u.pending = state["latest_version"] != u.version.String()
+	require.Equal(u.t, !u.pending, state["finalized"])
 	require.Zero(u.t, state["blockers"])
+	if u.version >= feature.StoredSyntax.Version() {
+		return
+	}
 	for _, text := range []string{newSyntax, adoptCompatibility} {
 		_, err := u.gateways[0].open(u.t).Exec(text)
 		require.ErrorContains(u.t, err, "Error 1235")
@@ -42,24 +48,35 @@ func (u *upgrade) undo() {
 	u.verify(u.gateways[0])
 }
 
-// redo upgrades again. A finalization on the way names the processes that are still old.
+// redo upgrades again. A finalization on the way names the processes that are still old, unless it has nothing to do.
 func (u *upgrade) redo() {
 	current := launch.Scree(u.t)
 	u.replace(current, &u.pd, "pd", 0)
 	_, stderr, code := scree(u.t, "ctl", "--pd", u.pd.pd, "upgrade", "finalize")
-	require.NotZero(u.t, code)
-	require.Regexp(u.t, `(store \d+ at \S+ runs an earlier release; ){3}gateway at \S+ runs an earlier release; gateway at`, stderr)
+	if u.pending {
+		require.NotZero(u.t, code)
+		require.Regexp(u.t, `(store \d+ at \S+ runs an earlier release; ){3}gateway at \S+ runs an earlier release; gateway at`, stderr)
+	} else {
+		require.Zero(u.t, code, stderr)
+	}
 	u.replaceStores(current)
 	for i := range u.gateways {
 		u.replaceGateway(current, i)
 	}
 }
 
-// finalize checks that the new features are active at once, and that processes of the old release are refused.
+// finalize checks that the new features are active at once, and that processes of the old release are refused. Without a new
+// cluster version, they must still work.
 func (u *upgrade) finalize() {
 	require.Equal(u.t, true, ctl(u.t, u.pd, "upgrade", "finalize")[0]["finalized"])
 	u.finalized = true
 	mustExec(u.t, u.gateways[1].open(u.t), newSyntax, "CALL new_syntax()")
+	if !u.pending {
+		u.replaceGateway(u.old, 0)
+		u.replace(u.old, &u.pd, "pd", 0)
+		mustExec(u.t, u.gateways[0].open(u.t), "CALL new_syntax()")
+		return
+	}
 	u.requireRefused("store", 3, "--pd", u.pd.pd)
 	if !u.first { // its gateways do not register
 		u.requireRefused("gateway", 3, "--pd", u.pd.pd)

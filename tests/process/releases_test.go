@@ -15,8 +15,10 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/tests/launch"
 )
 
@@ -41,19 +43,19 @@ func buildRelease(t *testing.T, commit string) string {
 
 // TestReleases performs the rolling upgrade of docs/operating/upgrade.md from the last release, with DML and DDL at both gateways
 // after each step. It then returns to that release, upgrades again and finalizes. A client writes throughout.
-// SCREE_ALL_RELEASES=1 does so from every release; only the last one is returned to.
+// SCREE_ALL_RELEASES=1 does so from every release; those before 0.5.0 are not returned to.
 func TestReleases(t *testing.T) {
 	parallel(t, heavy, 80)
 	text, err := os.ReadFile("testdata/releases")
 	require.NoError(t, err)
 	commits := strings.Fields(string(text))
-	if os.Getenv("SCREE_ALL_RELEASES") == "" {
-		commits = commits[len(commits)-1:]
-	}
 	for i, commit := range commits {
+		if i < len(commits)-1 && os.Getenv("SCREE_ALL_RELEASES") == "" {
+			continue
+		}
 		t.Run(commit[:12], func(t *testing.T) {
-			u := &upgrade{t: t, old: buildRelease(t, commit), first: len(commits) > 1 && i == 0, last: i == len(commits)-1}
-			if u.last {
+			u := &upgrade{t: t, old: buildRelease(t, commit), first: i == 0, version: feature.Version(i + 1)}
+			if u.version == 5 {
 				t.Run("lost disk", func(t *testing.T) { loseDiskDuringUpgrade(t, u.old) })
 			}
 			u.run()
@@ -62,14 +64,23 @@ func TestReleases(t *testing.T) {
 }
 
 // loseDiskDuringUpgrade starts a node on an empty disk beside two nodes of release 0.5, whose leader does not replace its member.
-// The node must not be ready, and so allow the next one to stop, before the operator has done that.
+// The node must not be ready, and so allow the next one to stop, before the operator has done that. Those nodes have no
+// route /can-stop, so the command has to find the answer.
 func loseDiskDuringUpgrade(t *testing.T, old string) {
 	c := newNodeCluster(t)
 	c.flags = []string{"--join", strings.Join([]string{c.addr(2379, 0), c.addr(2379, 1), c.addr(2379, 2)}, ",")}
 	nodes := []*process{c.launchRelease(old, 0), c.launchRelease(old, 1), c.launchRelease(old, 2)}
 	c.await(nodes...)
 	awaitReplicas(t, nodes[0])
+	for i, port := range []int{2379, 20180, 10080} {
+		awaitMayStop(t, c.addr(port, i))
+	}
 	nodes[2].kill(t)
+	require.Eventually(t, func() bool { // during an election, the refusal has another reason
+		_, stderr, code := scree(t, "ctl", "can-stop", c.addr(10080, 0))
+		assert.NotZero(t, code)
+		return strings.Contains(stderr, c.addr(2379, 2)+" is not ready")
+	}, patience, commandTick)
 	require.NoError(t, os.RemoveAll(c.dirOf(2)))
 	c.await(c.launch(2))
 	stdout, stderr, code := scree(t, "ctl", "ready", "tidb", c.addr(10080, 2))
@@ -83,6 +94,12 @@ func loseDiskDuringUpgrade(t *testing.T, old string) {
 	require.Len(t, ctl(t, nodes[0], "members"), 3)
 }
 
+func awaitMayStop(t *testing.T, args ...string) {
+	t.Helper()
+	_, stderr, code := scree(t, append([]string{"ctl", "can-stop", "--wait"}, args...)...)
+	require.Zero(t, code, stderr)
+}
+
 // tick is the polling interval of tests.
 const tick = 20 * time.Millisecond
 
@@ -91,10 +108,10 @@ const commandTick = 400 * time.Millisecond
 
 // upgrade is a cluster during a rolling upgrade.
 type upgrade struct {
-	t     *testing.T
-	old   string
-	first bool // old is the first release, which lacks many statements
-	last  bool // old is the latest release
+	t       *testing.T
+	old     string
+	first   bool            // old is the first release, which lacks many statements
+	version feature.Version // of old
 
 	dir       string
 	port      int
@@ -104,6 +121,8 @@ type upgrade struct {
 	isNew     []bool // by gateway
 	writer    *steadyWriter
 	finalized bool
+	// pending is set if this release has a later cluster version than old, which it does from its first new feature on.
+	pending bool
 
 	phase        int
 	finalQueries []string // queries that must succeed after the upgrade
@@ -126,6 +145,9 @@ func (u *upgrade) replace(release string, p **process, role string, i int) {
 
 func (u *upgrade) replaceStores(release string) {
 	for i := range u.stores {
+		if u.version >= 4 {
+			awaitMayStop(u.t, fmt.Sprint("127.0.0.1:", 20180+u.port+i), "--pd", u.pd.pd)
+		}
 		u.replace(release, &u.stores[i], "store", i)
 		require.Eventually(u.t, func() bool {
 			return !slices.ContainsFunc(ctl(u.t, u.pd, "stores"), func(s map[string]any) bool { return s["state"] != "Up" })
@@ -170,7 +192,7 @@ func (u *upgrade) run() {
 		u.runWorkload(fmt.Sprintf("%d gateways are new", i+1))
 	}
 	u.requireGated()
-	if u.last {
+	if u.version >= 5 {
 		u.undo()
 		u.redo()
 	}
@@ -245,7 +267,7 @@ var routines = []definition{
 	{"CREATE EVENT event# ON SCHEDULE EVERY 1 DAY DO SELECT 1", "SHOW CREATE EVENT event#"},
 }
 
-// printedViews use syntax that the last release stored in another form than this one does.
+// printedViews use syntax that release 0.5.0 stored in another form than this one does.
 var printedViews = []definition{
 	{"CREATE VIEW printed# AS SELECT a.id, COUNT(*) FILTER (WHERE b.n > 0) c FROM account a FULL OUTER JOIN (SELECT 1) b (n) " +
 		"ON a.id = b.n GROUP BY ALL QUALIFY RANK() OVER (ORDER BY a.id) < 3 ORDER BY c NULLS LAST", "SELECT * FROM printed#"},
@@ -262,7 +284,7 @@ func (u *upgrade) runWorkload(phase string) {
 		if u.isNew[i] {
 			list = append(list[:len(list):len(list)], routines...)
 		}
-		if u.last {
+		if u.version >= 5 {
 			list = slices.Concat(list, printedViews)
 		}
 		db := g.open(u.t)

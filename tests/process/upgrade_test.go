@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -20,11 +21,11 @@ import (
 )
 
 // TestUpgrade opens data directories that releases have left, killed while their last writes were in the log alone. Every
-// released storage format has one: testdata/format-N.tar.zst, made by running format-N.sql on that release. All answers are
-// those that the release gave (format.expected), and the data can be changed, and opened again. The directory keeps its
+// released storage format has one: testdata/format-N.tar.zst, made by testdata/record-format.sh. All answers are
+// those that the release gave (format*.expected), and the data can be changed, and opened again. The directory keeps its
 // format until the upgrade is finalized.
 func TestUpgrade(t *testing.T) {
-	parallel(t, light, 28)
+	parallel(t, light, 55)
 	archives, err := filepath.Glob("testdata/format-*.tar.zst")
 	require.NoError(t, err)
 	require.NotEmpty(t, archives)
@@ -42,16 +43,20 @@ func TestUpgrade(t *testing.T) {
 			mustExec(t, db, "USE shop")
 			require.Equal(t, string(want), answers(t, db, "testdata/format.queries"))
 			mustExec(t, db, "ADMIN CHECK TABLE shop.kinds, shop.parts, shop.words, shop.loose") // what queries read of indexes alone
+			if format >= 6 {
+				checkLaterFormats(t, p, format)
+			}
 
 			mustExec(t, db, "INSERT INTO shop.kinds (small, v) VALUES (7, 'after')", "ALTER TABLE shop.parts ADD INDEX (sku, added)",
 				"CREATE TABLE shop.later (id INT PRIMARY KEY)", "INSERT INTO shop.later VALUES (1)")
-			const vectors = "CREATE TABLE shop.vectors (v VECTOR(2))"
-			_, err := db.Exec(vectors)
-			require.ErrorContains(t, err, "cluster version 0.5 is required for VECTOR columns")
-			spatial := []string{"CREATE TABLE shop.places (p POINT)", "SELECT ST_X(POINT(id, 1)) FROM shop.later"}
-			for _, statement := range spatial {
-				_, err = db.Exec(statement)
-				require.ErrorContains(t, err, "cluster version 0.6 is required for spatial types", statement)
+			var refused []string
+			for _, s := range gatedStatements {
+				if _, err := db.Exec(s.text); format < s.format {
+					require.ErrorContains(t, err, s.refusal, s.text)
+					refused = append(refused, s.text)
+				} else {
+					require.NoError(t, err, s.text)
+				}
 			}
 			require.Equal(t, 0, p.stop(t))
 			require.Equal(t, format, storeIdent(t, dir).Format)
@@ -62,7 +67,7 @@ func TestUpgrade(t *testing.T) {
 				return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
 			}, patience, commandTick)
 			db = p.open(t)
-			mustExec(t, db, append(spatial, vectors)...)
+			mustExec(t, db, refused...)
 			require.Eventually(t, func() bool { return storeIdent(t, dir).ClusterVersion == feature.Latest() }, patience, tick)
 			require.Equal(t, 7, storeIdent(t, dir).Format)
 			var ids string
@@ -72,14 +77,40 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-// storeIdent reads the identity of the only store in a data directory.
+// checkLaterFormats reads and changes what format-6.sql and its successors have stored.
+func checkLaterFormats(t *testing.T, p *process, format int) {
+	db := p.open(t)
+	for n := 6; n <= format; n++ {
+		want, err := os.ReadFile(fmt.Sprintf("testdata/format-%d.expected", n))
+		require.NoError(t, err)
+		require.Equal(t, string(want), answers(t, db, fmt.Sprintf("testdata/format-%d.queries", n)))
+	}
+	require.Equal(t, map[string]string{"unprivileged": "1142", "locking": "1442"}, failingTriggers(t, p))
+	mustExec(t, db, "GRANT TRIGGER ON six.fired TO app", "INSERT INTO six.fired VALUES (1, 0)",
+		"UPDATE six.large SET n = 2 WHERE id = 1000", "UPDATE six.edited SET body = CONCAT(body, '!')",
+		"ADMIN CHECK TABLE six.shapes, six.large")
+}
+
+// gatedStatements need the cluster version that came with a storage format.
+var gatedStatements = []struct {
+	format        int
+	text, refusal string
+}{
+	{6, "CREATE TABLE shop.vectors (v VECTOR(2))", "cluster version 0.5 is required for VECTOR columns"},
+	{7, "CREATE TABLE shop.places (p POINT)", "cluster version 0.6 is required for spatial types"},
+	{7, "SELECT ST_X(POINT(id, 1)) FROM shop.later", "cluster version 0.6 is required for spatial types"},
+	{7, "CREATE PROCEDURE shop.locked() (SELECT id FROM later) FOR UPDATE", feature.FinalizeHint},
+	{7, adoptCompatibility, feature.FinalizeHint},
+}
+
+// storeIdent reads the identity of the first store in a data directory.
 func storeIdent(t *testing.T, dir string) (id struct {
 	Format         int             `json:"format"`
 	ClusterVersion feature.Version `json:"cluster_version"`
 }) {
 	files, err := filepath.Glob(filepath.Join(dir, "store-*", "IDENT"))
 	require.NoError(t, err)
-	require.Len(t, files, 1)
+	require.NotEmpty(t, files)
 	text, err := os.ReadFile(files[0])
 	require.NoError(t, err)
 	require.NoError(t, json.Unmarshal(text, &id))
