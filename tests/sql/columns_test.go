@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,9 +28,18 @@ func TestScriptsOverColumns(t *testing.T) {
 	if *judge != "" {
 		t.Skip("the judge has no columns to wait for")
 	}
-	c := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: 1})
 	paths, err := filepath.Glob("../../testdata/sql/*.sql")
 	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+	const clusters = 8 // dropped tables keep their segments until GC, and each wait for a build visits all segments
+	for group := range slices.Chunk(paths, len(paths)/clusters+1) {
+		runOverColumns(t, group)
+	}
+}
+
+func runOverColumns(t *testing.T, paths []string) {
+	c := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: 1})
+	defer c.Stop()
 	for _, path := range paths {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			conn := connect(t, c.DB, "DROP DATABASE IF EXISTS script", "CREATE DATABASE script DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")
