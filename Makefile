@@ -163,7 +163,7 @@ race-core: build bin/gotestsum ## the short tests of the core concurrent package
 	else echo "race-core: skipped, there is no C compiler"; test -z "$(STRICT)"; fi
 
 pebble-invariants: build bin/gotestsum ## storage tests with Pebble's own assertions and random choices, which no seed repeats
-	$(BINARY) $(SUITE) -tags invariants ./storage/... ./raftstore ./raftstore/raftlog ./coprocessor/... ./server/node ./tests/txn ./tests/gc
+	$(BINARY) $(SUITE) -tags invariants ./storage/... ./raftstore ./raftstore/raftlog ./coprocessor/... ./server/node ./tests/txn ./tests/cluster
 
 # Compiling for race-core at the lowest priority uses the moments when the other steps leave a core idle. race-core reports its errors.
 check: ## what CI runs: build, lint, api, test and race-core, with the time of each

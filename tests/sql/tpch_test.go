@@ -1,6 +1,4 @@
-// Package tpch checks the 22 queries end to end: rows loaded over MySQL, queries through pushed DAGs, answers compared
-// with those that MariaDB gave on the same rows (testdata/tpch).
-package tpch
+package sql
 
 import (
 	"context"
@@ -17,28 +15,33 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-const scale = tpch.Scale(0.01)
+// These tests check the 22 queries end to end: rows loaded over MySQL, queries through pushed DAGs, answers compared
+// with those that MariaDB gave on the same rows (testdata/tpch).
 
-// TestQueries runs on one store, and on three stores with regions small enough that every large table has several; there also
+const tpchScale = tpch.Scale(0.01)
+
+// TestTPCH runs on one store, and on three stores with regions small enough that every large table has several; there also
 // through a gateway that has the stores' rows sent. The queries come more than once: what they read is copied by columns
 // meanwhile.
-func TestQueries(t *testing.T) {
-	rows := tpch.NewGenerator(scale)
-	t.Run("one store", func(t *testing.T) { run(t, rows, testcluster.Options{ColumnsRowsMin: 1}) })
+func TestTPCH(t *testing.T) {
+	parallel(t)
+	rows := tpch.NewGenerator(tpchScale)
+	t.Run("one store", func(t *testing.T) { runTPCH(t, rows, testcluster.Options{ColumnsRowsMin: 1}) })
 	if testing.Short() {
 		return
 	}
 	t.Run("three stores, many regions", func(t *testing.T) {
-		run(t, rows, testcluster.Options{Stores: 3, ColumnsRowsMin: 1, Raft: raftstore.Config{SplitBytes: 1 << 20, MaxBytes: 3 << 19}})
+		small := raftstore.Config{SplitBytes: 1 << 20, MaxBytes: 3 << 19}
+		runTPCH(t, rows, testcluster.Options{Stores: 3, ColumnsRowsMin: 1, Raft: small})
 	})
 }
 
-func run(t *testing.T, rows tpch.Source, o testcluster.Options) {
+func runTPCH(t *testing.T, rows tpch.Source, o testcluster.Options) {
 	ctx := context.Background()
 	c := testcluster.Start(t, o)
 	require.NoError(t, tpch.Load(ctx, c.DB, "tpch", rows, nil))
 	require.NoError(t, tpch.Analyze(ctx, c.DB, "tpch"))
-	loaded, err := tpch.Loaded(ctx, c.DB, "tpch", scale)
+	loaded, err := tpch.Loaded(ctx, c.DB, "tpch", tpchScale)
 	require.NoError(t, err)
 	require.True(t, loaded)
 
@@ -68,12 +71,12 @@ func askBoth(ctx context.Context, t *testing.T, db *sql.DB, alsoWithout bool) {
 	for _, setting := range settings {
 		_, err := conn.ExecContext(ctx, "SET tidb_opt_broadcast_join = "+setting)
 		require.NoError(t, err)
-		t.Run("joins on the stores "+setting, func(t *testing.T) { ask(ctx, t, conn) })
+		t.Run("joins on the stores "+setting, func(t *testing.T) { askTPCH(ctx, t, conn) })
 	}
 }
 
-// ask compares the answers to all queries with those of MariaDB.
-func ask(ctx context.Context, t *testing.T, conn *sql.Conn) {
+// askTPCH compares the answers to all queries with those of MariaDB.
+func askTPCH(ctx context.Context, t *testing.T, conn *sql.Conn) {
 	for _, q := range tpch.Queries() {
 		t.Run(q.Name, func(t *testing.T) {
 			want, err := os.ReadFile(filepath.Join("../../testdata/tpch/sf0.01", q.Name+".tsv"))

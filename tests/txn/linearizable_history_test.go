@@ -1,6 +1,4 @@
-// Package linearizable checks that single keys behave like registers: raw compare-and-swap, and transactions of one row,
-// on three stores whose regions split and whose leaders move. Porcupine judges the histories.
-package linearizable
+package txn
 
 import (
 	"fmt"
@@ -12,6 +10,9 @@ import (
 	"github.com/anishathalye/porcupine"
 	"github.com/stretchr/testify/require"
 )
+
+// These tests check that single keys behave like registers: raw compare-and-swap, and transactions of one row,
+// on three stores whose regions split and whose leaders move. Porcupine judges the histories.
 
 // kind is what an operation does.
 type kind int

@@ -1,4 +1,4 @@
-package tpch
+package sql
 
 import (
 	"strings"
@@ -18,13 +18,13 @@ func askPinned(t *testing.T, c *testcluster.Cluster) {
 	conn, err := c.DB.Conn(ctx)
 	require.NoError(t, err)
 	defer conn.Close()
-	run := func(text string) []string {
+	runTPCH := func(text string) []string {
 		rows, err := tpch.Rows(ctx, conn, text)
 		require.NoError(t, err, text)
 		return rows
 	}
 	decisions := func(query string) (list []string) {
-		for _, row := range run("EXPLAIN " + query) {
+		for _, row := range runTPCH("EXPLAIN " + query) {
 			if cells := strings.Split(row, "\t"); strings.HasPrefix(cells[3], "table:") {
 				list = append(list, cells[3])
 			} else if strings.Contains(cells[0], "IndexHashJoin") {
@@ -33,24 +33,24 @@ func askPinned(t *testing.T, c *testcluster.Cluster) {
 		}
 		return list
 	}
-	run("USE tpch")
+	runTPCH("USE tpch")
 	before := map[string][]string{}
 	for _, q := range tpch.Queries() {
 		before[q.Name] = decisions(q.Text)
-		run("CREATE GLOBAL BINDING USING " + q.Text)
+		runTPCH("CREATE GLOBAL BINDING USING " + q.Text)
 		assert.Equal(t, before[q.Name], decisions(q.Text), q.Name)
 	}
-	run("SET GLOBAL tidb_enable_auto_analyze = OFF")
+	runTPCH("SET GLOBAL tidb_enable_auto_analyze = OFF")
 	for _, name := range []string{"nation", "supplier", "customer"} {
 		table, err := c.Gateway.Catalog().Current().Table("tpch", name)
 		require.NoError(t, err)
 		c.Gateway.Catalog().AddRows(map[int64]int64{table.ID: 1_000_000})
 	}
-	ask(ctx, t, conn)
+	askTPCH(ctx, t, conn)
 	changed := 0
 	for _, q := range tpch.Queries() {
 		assert.Equal(t, before[q.Name], decisions(q.Text), "%s with wrong statistics", q.Name)
-		run("DROP GLOBAL BINDING FOR " + q.Text)
+		runTPCH("DROP GLOBAL BINDING FOR " + q.Text)
 		if !assert.ObjectsAreEqual(before[q.Name], decisions(q.Text)) {
 			changed++
 		}

@@ -1,5 +1,4 @@
-// Package functions checks that inlined stored functions behave as interpreted ones do, in SQL and in plans.
-package functions
+package sql
 
 import (
 	"database/sql"
@@ -14,13 +13,15 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
+// These tests check that inlined stored functions behave as interpreted ones do, in SQL and in plans.
+
 // session is one connection.
 type session struct {
 	t    *testing.T
 	conn *sql.Conn
 }
 
-func connect(t *testing.T, db *sql.DB) session {
+func openSession(t *testing.T, db *sql.DB) session {
 	conn, err := db.Conn(t.Context())
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, conn.Close()) })
@@ -98,7 +99,7 @@ func (s session) inlines(text string) bool {
 
 func TestInlining(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
-	s := connect(t, c.Remote())
+	s := openSession(t, c.Remote())
 	s.exec("CREATE TABLE t (id INT PRIMARY KEY, n BIGINT, price DECIMAL(8,2), name VARCHAR(9), day DATE, KEY (n))",
 		"INSERT INTO t VALUES (1, 1, 9.99, 'ab', '2024-01-31'), (2, 100, 0.05, 'Äö', '2024-02-29'), (3, NULL, NULL, NULL, NULL)",
 		"CREATE FUNCTION odd(x INT) RETURNS INT RETURN x * 2 + 1",
@@ -205,7 +206,7 @@ func testPrivileges(s session, c *testcluster.Cluster) {
 	db, err := sql.Open("mysql", strings.Replace(c.DSN("test"), "root", "caller", 1))
 	require.NoError(s.t, err)
 	s.t.Cleanup(func() { require.NoError(s.t, db.Close()) })
-	caller := connect(s.t, db)
+	caller := openSession(s.t, db)
 	const definer, invoker = "SELECT SUM(as_definer(id)) FROM t", "SELECT SUM(as_invoker(id)) FROM t"
 	require.Contains(s.t, caller.both(definer).err, "execute command denied to user 'caller'")
 	s.exec("GRANT EXECUTE ON FUNCTION as_definer TO caller", "GRANT EXECUTE ON FUNCTION as_invoker TO caller")

@@ -1,4 +1,4 @@
-package functions
+package sql
 
 import (
 	"flag"
@@ -12,8 +12,8 @@ import (
 )
 
 var (
-	seed      = flag.Uint64("seed", 1, "seed of the generated functions")
-	generated = flag.Int("functions", 60, "number of generated functions")
+	functionSeed = flag.Uint64("function-seed", 1, "seed of the generated functions")
+	generated    = flag.Int("functions", 60, "number of generated functions")
 )
 
 // class is a family of types. In a template, $n stands for a number, $s for a string and $t for a date or time.
@@ -56,9 +56,9 @@ type generator struct {
 	functions []signature
 }
 
-func pick[T any](g *generator, list ...T) T { return list[g.IntN(len(list))] }
+func pickFrom[T any](g *generator, list ...T) T { return list[g.IntN(len(list))] }
 
-func (g *generator) class() byte { return pick(g, []byte("nnnsst")...) }
+func (g *generator) class() byte { return pickFrom(g, []byte("nnnsst")...) }
 
 func (g *generator) call(f signature, argument func(class byte) string) string {
 	var args []string
@@ -73,15 +73,15 @@ func (g *generator) expr(of byte, params string, depth int) string {
 	if at := strings.LastIndexByte(params[:1+g.IntN(len(params))], of); depth == 0 && at >= 0 {
 		return fmt.Sprint("p", at)
 	} else if depth == 0 {
-		return pick(g, classes[of].literals...)
+		return pickFrom(g, classes[of].literals...)
 	}
 	operand := func(c byte) string { return g.expr(c, params, g.IntN(depth)) }
 	if len(g.functions) > 0 && g.IntN(3) == 0 {
-		if f := pick(g, g.functions...); f.result == of {
+		if f := pickFrom(g, g.functions...); f.result == of {
 			return g.call(f, operand)
 		}
 	}
-	parts := strings.Split(pick(g, classes[of].templates...), "$")
+	parts := strings.Split(pickFrom(g, classes[of].templates...), "$")
 	for i, part := range parts[1:] {
 		parts[i+1] = operand(part[0]) + part[1:]
 	}
@@ -93,13 +93,13 @@ func (g *generator) definition() string {
 	var params []string
 	for i := range 1 + g.IntN(3) {
 		c := g.class()
-		f.params, params = f.params+string(c), append(params, fmt.Sprintf("p%d %s", i, pick(g, classes[c].types...)))
+		f.params, params = f.params+string(c), append(params, fmt.Sprintf("p%d %s", i, pickFrom(g, classes[c].types...)))
 	}
-	f.result = pick(g, f.params[0], f.params[0], g.class())
+	f.result = pickFrom(g, f.params[0], f.params[0], g.class())
 	body := g.expr(f.params[0], f.params, g.IntN(3))
 	g.functions = append(g.functions, f)
 	return fmt.Sprintf("CREATE FUNCTION %s(%s) RETURNS %s RETURN %s",
-		f.name, strings.Join(params, ", "), pick(g, classes[f.result].types...), body)
+		f.name, strings.Join(params, ", "), pickFrom(g, classes[f.result].types...), body)
 }
 
 // testGenerated compares generated functions with the interpreter, in all combinations of strict and lenient callers and functions.
@@ -112,16 +112,16 @@ func testGenerated(s session, _ *testcluster.Cluster) {
 			(2, 2147483647, 18446744073709551615, 999.995, 1e10, 'Äb   ', 'a', '[2.5]', '9999-12-31', '1980-01-01'),
 			(3, 0, 7, 0, 3.5, '2024-02-29', '12', 'true', '2000-01-01', '2000-01-01')`,
 		"UPDATE v SET l = ELT(id, 'é', '1 '), b = ELT(id, x'E9', '12')", "INSERT INTO v (id) VALUES (4)")
-	g := &generator{Rand: rand.New(rand.NewPCG(*seed, 1))}
+	g := &generator{Rand: rand.New(rand.NewPCG(*functionSeed, 1))}
 	argument := func(c byte) string {
-		of := classes[pick(g, c, c, c, g.class())]
-		return pick(g, pick(g, of.columns, of.columns, of.columns, of.literals)...)
+		of := classes[pickFrom(g, c, c, c, g.class())]
+		return pickFrom(g, pickFrom(g, of.columns, of.columns, of.columns, of.literals)...)
 	}
 	inlined, succeeded := 0, 0
 	for range *generated {
 		definition := g.definition()
 		s.t.Log(definition)
-		s.exec("SET sql_mode = "+pick(g, "DEFAULT", "''"), definition, "SET sql_mode = "+pick(g, "DEFAULT", "''"))
+		s.exec("SET sql_mode = "+pickFrom(g, "DEFAULT", "''"), definition, "SET sql_mode = "+pickFrom(g, "DEFAULT", "''"))
 		call := g.call(g.functions[len(g.functions)-1], argument)
 		text := "SELECT " + call + " FROM v"
 		if s.inlines(text) {

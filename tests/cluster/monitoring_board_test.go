@@ -1,5 +1,4 @@
-// Package watching holds what is shipped for watching a cluster against a cluster.
-package watching
+package cluster
 
 import (
 	"encoding/json"
@@ -15,6 +14,8 @@ import (
 
 	"github.com/scree-db/scree/tests/testcluster"
 )
+
+// These tests hold what is shipped for watching a cluster against a cluster.
 
 // Every metric that the Grafana board asks for is one that a gateway, a store or the placement driver has.
 func TestBoardAsksForWhatThereIs(t *testing.T) {

@@ -1,5 +1,4 @@
-// Package links tests that a cluster keeps serving while one network link is broken.
-package links
+package cluster
 
 import (
 	"context"
@@ -18,6 +17,8 @@ import (
 
 	"github.com/scree-db/scree/internal/net/channel"
 )
+
+// These tests check that a cluster keeps serving while one network link is broken.
 
 var cuts = []struct {
 	name  string
@@ -54,7 +55,7 @@ var cuts = []struct {
 	}},
 }
 
-const rows = 600
+const tableRows = 600
 
 // TestBrokenLinks breaks one link after the other. Every service must return while the link is broken, and all connections must be
 // direct again after its repair.
@@ -65,7 +66,7 @@ func TestBrokenLinks(t *testing.T) {
 	c := startCluster(t)
 	_, err := c.db.Exec(fmt.Sprintf(`CREATE TABLE t (id INT PRIMARY KEY, k INT, v INT);
 		INSERT INTO t WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d) SELECT i, i, 0 FROM n;
-		SPLIT TABLE t BETWEEN (0) AND (%[1]d) REGIONS 12; ANALYZE TABLE t`, rows))
+		SPLIT TABLE t BETWEEN (0) AND (%[1]d) REGIONS 12; ANALYZE TABLE t`, tableRows))
 	require.NoError(t, err)
 	c.awaitService(t)
 	for _, cut := range cuts {
@@ -76,12 +77,12 @@ func TestBrokenLinks(t *testing.T) {
 			c.awaitService(t)
 			t.Log("all services worked after", time.Since(begin).Round(100*time.Millisecond))
 			c.net.repair()
-			eventually(t, "direct connections", c.checkDirect)
+			awaitSuccess(t, "direct connections", c.checkDirect)
 		})
 	}
 }
 
-func eventually(t *testing.T, what string, check func(*assert.CollectT)) {
+func awaitSuccess(t *testing.T, what string, check func(*assert.CollectT)) {
 	t.Helper()
 	require.EventuallyWithT(t, check, 2*time.Minute, 50*time.Millisecond, what)
 }
@@ -97,11 +98,11 @@ func attempt() context.Context {
 
 func (c *cluster) awaitService(t *testing.T) {
 	t.Helper()
-	eventually(t, "etcd", c.checkEtcd)
-	eventually(t, "placement driver", c.checkPlacementDriver)
-	eventually(t, "stores", c.checkStores)
-	eventually(t, "SQL", c.checkSQL)
-	eventually(t, "exchange", c.checkExchange)
+	awaitSuccess(t, "etcd", c.checkEtcd)
+	awaitSuccess(t, "placement driver", c.checkPlacementDriver)
+	awaitSuccess(t, "stores", c.checkStores)
+	awaitSuccess(t, "SQL", c.checkSQL)
+	awaitSuccess(t, "exchange", c.checkExchange)
 }
 
 // checkEtcd needs consecutive successes, because the client sends its requests to the members in turn.
@@ -162,7 +163,7 @@ func (c *cluster) checkSQL(t *assert.CollectT) {
 	require.NoError(t, c.db.QueryRow("SELECT v FROM t WHERE id = 1").Scan(&after))
 	require.Equal(t, before+1, after)
 	require.NoError(t, c.db.QueryRow("SELECT SUM(v) FROM t").Scan(&sum))
-	require.Equal(t, rows*after, sum)
+	require.Equal(t, tableRows*after, sum)
 	_, err = c.db.Exec("DROP INDEX IF EXISTS v ON t; CREATE INDEX v ON t (v); ADMIN CHECK TABLE t")
 	require.NoError(t, err)
 }

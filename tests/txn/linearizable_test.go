@@ -1,4 +1,4 @@
-package linearizable
+package txn
 
 import (
 	"context"
@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	keys, clients = 8, 6
-	runFor        = 4 * time.Second
+	registerCount, clients = 8, 6
+	runFor                 = 4 * time.Second
 	// A client waits between its operations: the judge's work grows with their number, and faults need time to happen.
 	pace     = 10 * time.Millisecond
 	checkFor = time.Minute
@@ -76,7 +76,7 @@ func run(t *testing.T, version kvrpcpb.APIVersion, open func(*kvclient.Client) a
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	require.NoError(t, c.WaitReady(ctx))
-	admin := connect(t, c)
+	admin := newClient(t, c)
 	waitReplicas(t, c)
 
 	history := &recorder{begin: time.Now()}
@@ -84,7 +84,7 @@ func run(t *testing.T, version kvrpcpb.APIVersion, open func(*kvclient.Client) a
 	defer stop()
 	var working sync.WaitGroup
 	for id := range clients {
-		a := open(connect(t, c))
+		a := open(newClient(t, c))
 		working.Go(func() { work(running, id, a, history) })
 	}
 	disturb(t, c, admin, open(admin))
@@ -99,7 +99,7 @@ func run(t *testing.T, version kvrpcpb.APIVersion, open func(*kvclient.Client) a
 	}
 }
 
-func connect(t *testing.T, c *node.Cluster) *kvclient.Client {
+func newClient(t *testing.T, c *node.Cluster) *kvclient.Client {
 	client := kvclient.New(c.Placement(), c.Dialer(), kvclient.Options{})
 	t.Cleanup(func() { require.NoError(t, client.Close()) })
 	return client
@@ -123,9 +123,9 @@ func waitReplicas(t *testing.T, c *node.Cluster) {
 
 // disturb splits between all keys, and takes the first store away half-way, with the leaders that it has.
 func disturb(t *testing.T, c *node.Cluster, admin *kvclient.Client, a api) {
-	pause := time.NewTicker(runFor / (2 * keys))
+	pause := time.NewTicker(runFor / (2 * registerCount))
 	defer pause.Stop()
-	for i := range keys {
+	for i := range registerCount {
 		<-pause.C
 		require.NoError(t, admin.Split(context.Background(), [][]byte{a.key(i)}))
 	}
@@ -135,12 +135,12 @@ func disturb(t *testing.T, c *node.Cluster, admin *kvclient.Client, a api) {
 // work does random operations until ctx is done. Every value is written once, so that a read tells which write it saw.
 func work(ctx context.Context, id int, a api, history *recorder) {
 	rng := rand.New(rand.NewPCG(uint64(id), 7))
-	seen := make([]string, keys) // what this client believes the keys have
+	seen := make([]string, registerCount) // what this client believes the keys have
 	turn := time.NewTicker(pace)
 	defer turn.Stop()
 	for n := 0; ctx.Err() == nil; n++ {
 		<-turn.C
-		in := input{kind: kind(rng.IntN(4)), key: rng.IntN(keys), value: fmt.Sprintf("%d.%d", id, n)}
+		in := input{kind: kind(rng.IntN(4)), key: rng.IntN(registerCount), value: fmt.Sprintf("%d.%d", id, n)}
 		if in.kind == remove && rng.IntN(3) > 0 {
 			in.kind = swap
 		}

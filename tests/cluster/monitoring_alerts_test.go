@@ -1,4 +1,4 @@
-package watching
+package cluster
 
 import (
 	"os"

@@ -1,5 +1,4 @@
-// Package analytics runs typical dashboard and report queries through every execution path.
-package analytics
+package sql
 
 import (
 	"fmt"
@@ -15,6 +14,8 @@ import (
 	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/tests/testcluster"
 )
+
+// These tests run typical dashboard and report queries through every execution path.
 
 // TestAnalytics runs the queries on synthetic data with skew and NULLs. Results must be the same from rows and from columnar
 // replicas, with operators in the stores and in the gateway, and with so little memory that operators spill.
@@ -32,7 +33,7 @@ func TestAnalytics(t *testing.T) {
 	}
 	exec("CREATE DATABASE shop DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")
 	exec("USE shop")
-	for _, ddl := range statements(t, "schema.sql") {
+	for _, ddl := range analyticsStatements(t, "schema.sql") {
 		exec(ddl)
 	}
 	rows := newShopRows()
@@ -41,7 +42,7 @@ func TestAnalytics(t *testing.T) {
 			exec("INSERT INTO " + table + " VALUES " + strings.Join(list[:min(len(list), 1000)], ", "))
 		}
 	}
-	queries := statements(t, "queries.sql")
+	queries := analyticsStatements(t, "queries.sql")
 	ask := func(name string) [][]string {
 		answers := make([][]string, len(queries))
 		for i, q := range queries {
@@ -81,8 +82,8 @@ func TestAnalytics(t *testing.T) {
 	exec("ROLLBACK")
 }
 
-// statements returns the SQL statements of a file in testdata/analytics.
-func statements(t *testing.T, name string) (list []string) {
+// analyticsStatements returns the SQL statements of a file in testdata/analytics.
+func analyticsStatements(t *testing.T, name string) (list []string) {
 	text, err := os.ReadFile("../../testdata/analytics/" + name)
 	require.NoError(t, err)
 	for _, stmt := range strings.Split(strings.TrimSpace(string(text)), ";\n") {

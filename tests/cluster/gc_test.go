@@ -1,5 +1,4 @@
-// Package gc watches garbage collection from outside: through SQL, with a life time of moments.
-package gc
+package cluster
 
 import (
 	"context"
@@ -24,6 +23,8 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/testcluster"
 )
+
+// These tests watch garbage collection from outside: through SQL, with a life time of moments.
 
 // limit bounds everything that is waited for.
 const limit = time.Minute

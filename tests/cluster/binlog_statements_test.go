@@ -1,5 +1,4 @@
-// Package replicas tests the binary log from the side of its readers: replicas and change-data-capture libraries.
-package replicas
+package cluster
 
 import (
 	"database/sql"
@@ -17,6 +16,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes/changestest"
 	"github.com/scree-db/scree/tests/testcluster"
 )
+
+// These tests check the binary log from the side of its readers: replicas and change-data-capture libraries.
 
 var logID = [16]byte{0xa, 1, 2, 3, 4}
 

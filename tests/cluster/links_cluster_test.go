@@ -1,4 +1,4 @@
-package links
+package cluster
 
 import (
 	"database/sql"
@@ -26,13 +26,13 @@ import (
 // cluster has three placement drivers, three stores and a gateway. They share the test's process, but no connections.
 type cluster struct {
 	net     *network
-	drivers []driver
+	drivers []pdMember
 	nodes   map[string]*node.Cluster // s1, s2, s3 and gateway
 	etcd    *clientv3.Client         // the gateway's
 	db      *sql.DB
 }
 
-type driver struct {
+type pdMember struct {
 	*pd.Server
 	peerAddr string
 }
@@ -49,7 +49,7 @@ func startCluster(t *testing.T) *cluster {
 		})
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, s.Close()) })
-		c.drivers, addrs = append(c.drivers, driver{s, peer}), append(addrs, s.Addr())
+		c.drivers, addrs = append(c.drivers, pdMember{s, peer}), append(addrs, s.Addr())
 	}
 	for _, name := range []string{"s1", "s2", "s3", "gateway"} {
 		n, err := node.StartCluster(t.Context(), node.ClusterOptions{
@@ -82,8 +82,8 @@ type member struct{ id, addr, peerAddr string }
 type roles struct{ leader, follower, etcdLeader, etcdFollower member }
 
 func (c *cluster) roles(t *testing.T) (r roles) {
-	eventually(t, "leaders", func(t *assert.CollectT) {
-		i := slices.IndexFunc(c.drivers, func(d driver) bool { return d.Core() != nil })
+	awaitSuccess(t, "leaders", func(t *assert.CollectT) {
+		i := slices.IndexFunc(c.drivers, func(d pdMember) bool { return d.Core() != nil })
 		require.GreaterOrEqual(t, i, 0)
 		conn, err := c.nodes["gateway"].PD().Router().Dial(c.drivers[i].Addr())
 		require.NoError(t, err)
@@ -105,6 +105,6 @@ func (c *cluster) roles(t *testing.T) (r roles) {
 }
 
 func (c *cluster) member(m *pdpb.Member) member {
-	d := c.drivers[slices.IndexFunc(c.drivers, func(d driver) bool { return d.Addr() == m.Name })]
+	d := c.drivers[slices.IndexFunc(c.drivers, func(d pdMember) bool { return d.Addr() == m.Name })]
 	return member{strconv.FormatUint(m.MemberId, 16), d.Addr(), d.peerAddr}
 }

@@ -1,4 +1,4 @@
-package gc
+package cluster
 
 import (
 	"context"
