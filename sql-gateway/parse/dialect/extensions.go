@@ -85,7 +85,7 @@ func init() {
 		// Clauses.
 		clause("nulls first|last", (*rewriter).nullsOrder),
 		clause("full outer join", (*rewriter).fullJoin),
-		clause("( select|with|values|table|(", (*rewriter).columnList),
+		clause("( select|with|values|table", (*rewriter).columnLists),
 		clause("select", (*rewriter).dual),
 		clause("for update|share", (*rewriter).enclosedLock).needs(feature.StoredSyntax),
 		clause("lock in share mode", (*rewriter).enclosedLock).needs(feature.StoredSyntax),

@@ -38,23 +38,30 @@ func isNoLimit(count ast.ExprNode) bool {
 	return ok && v.GetValue() == uint64(math.MaxUint64)
 }
 
+// columnLists calls columnList for the parenthesis at token i, which opens a query, and for those directly before it. It reads
+// each token once, however deep they are nested.
+func (r *rewriter) columnLists(i int) {
+	for open, k := i, i+1; r.Word(open) == "(" && k < len(r.Tokens); k++ {
+		if r.Word(k) == ")" && r.At(k).Depth == r.At(open).Depth {
+			r.columnList(open, k)
+			open--
+		}
+	}
+}
+
 // columnList adds LATERAL to a derived table with a column list, because the parser accepts the list only on lateral derived
-// tables. The first name marks it for removal by decode. Token i is the parenthesis that opens the query.
+// tables. The first name marks it for removal by decode. The tokens i and closing are the parentheses around the query.
 //
 //	FROM (SELECT ...) AS t (a, b)  =>  FROM LATERAL (SELECT ...) AS t (scree_not_lateral, a, b)
-func (r *rewriter) columnList(i int) {
-	query := i
-	for r.Word(query) == "(" {
-		query++
-	}
-	if !r.Match(i-1, "from|join|straight_join|using|,|(") || !r.Match(query, "select|with|values|table") {
+func (r *rewriter) columnList(i, closing int) {
+	if !r.Match(i-1, "from|join|straight_join|using|,|(") {
 		return
 	}
 	limited := !r.features.Active(feature.StoredSyntax) // to the places and the reserved words that 0.5.0 knows
-	if limited && (query > i+1 || !r.Match(i-1, "from|join|,")) {
+	if limited && (r.Word(i+1) == "(" || !r.Match(i-1, "from|join|,")) {
 		return
 	}
-	alias := r.ClosingParen(i) + 1
+	alias := closing + 1
 	if r.Word(alias) == "as" {
 		alias++
 	}
