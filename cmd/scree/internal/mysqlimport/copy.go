@@ -71,8 +71,8 @@ type copier struct {
 	objects     *inventory
 	definitions map[object]definition
 	result      Result
-	// undo has a DROP statement for each database and table that the copy has created.
-	undo []string
+	// A failed copy drops these. The names of the tables are quoted.
+	createdDatabases, createdTables []string
 
 	total int64
 	done  atomic.Int64
@@ -111,8 +111,8 @@ func Copy(ctx context.Context, o Options) (*Result, error) {
 		c.finish(at)
 		return &c.result, c.err
 	}
-	if slices.Reverse(c.undo); len(c.undo) > 0 {
-		if err := c.to.undo(append([]string{"SET foreign_key_checks = 0"}, c.undo...)...); err != nil {
+	if len(c.createdDatabases)+len(c.createdTables) > 0 {
+		if err := c.to.undo(c.dropCreated); err != nil {
 			return nil, errors.Join(c.err, fmt.Errorf("the incomplete copy is still in the cluster: %w", err))
 		}
 	}

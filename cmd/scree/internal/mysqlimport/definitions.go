@@ -128,7 +128,7 @@ func (c *copier) createTables() {
 		c.step("database "+db, func() {
 			text := c.from.record("SHOW CREATE DATABASE " + sqlquote.Identifier(db))["Create Database"]
 			if !c.to.refuses(text, codeDatabaseExists) && c.err == nil {
-				c.undo = append(c.undo, "DROP DATABASE IF EXISTS "+sqlquote.Identifier(db))
+				c.createdDatabases = append(c.createdDatabases, db)
 			}
 		})
 	}
@@ -147,11 +147,26 @@ func (c *copier) createTables() {
 			if refusal := c.try(func() { c.to.exec("USE "+sqlquote.Identifier(t.db), text) }); refusal != nil {
 				rejected = append(rejected, fmt.Errorf("%s: %w", t, refusal))
 			} else if c.err == nil {
-				c.undo = append(c.undo, "DROP TABLE IF EXISTS "+t.quoted())
+				c.createdTables = append(c.createdTables, t.quoted())
 			}
 		})
 	}
 	c.err = errors.Join(append(rejected, c.err)...)
+}
+
+// dropCreated drops the tables of a failed copy, and those of its databases that are then empty.
+func (c *copier) dropCreated(to *session) {
+	to.exec("SET foreign_key_checks = 0")
+	for _, table := range c.createdTables {
+		to.exec("DROP TABLE IF EXISTS " + table)
+	}
+	for _, db := range c.createdDatabases {
+		if to.value(fmt.Sprintf("SELECT 1 FROM information_schema.tables WHERE table_schema = %[1]s "+
+			"UNION SELECT 1 FROM information_schema.routines WHERE routine_schema = %[1]s "+
+			"UNION SELECT 1 FROM information_schema.events WHERE event_schema = %[1]s", quoteText(db))) == "" {
+			to.exec("DROP DATABASE IF EXISTS " + sqlquote.Identifier(db))
+		}
+	}
 }
 
 // copyCollations sets the default collation of each database, also of those that existed. New tables inherit it.

@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -119,6 +120,23 @@ func testUnmappableText(t *testing.T, f *fixture) {
 	require.ErrorContains(t, err, "table scree_text.t")
 	require.ErrorContains(t, err, "column s (varchar cp1250)")
 	require.Empty(t, query(t, f.cluster, "SHOW DATABASES LIKE 'scree_text'"))
+
+	run(t, f.source, "DROP TABLE scree_text.t; CREATE TABLE scree_text.t (s LONGTEXT) SELECT REPEAT('x', 2 << 20) AS s")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	create := sync.OnceValue(func() error {
+		_, err := f.cluster.Exec("CREATE TABLE scree_text.mine (a INT)")
+		return err
+	})
+	o.Progress = func(int64, int64) {
+		if create() == nil {
+			cancel()
+		}
+	}
+	_, err = mysqlimport.Copy(ctx, o)
+	require.NoError(t, create())
+	require.Error(t, err)
+	require.Equal(t, "mine", query(t, f.cluster, "SHOW TABLES FROM scree_text"))
 }
 
 func testVerification(t *testing.T, f *fixture) {

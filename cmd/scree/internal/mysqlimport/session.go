@@ -156,12 +156,14 @@ func (s *session) in(o *operation) *session { return &session{o, s.server, s.con
 // undoTimeout bounds the statements that undo a failed or cancelled operation.
 const undoTimeout = time.Minute
 
-// undo executes statements although the operation has failed. It uses a new connection, because cancellation breaks those in use.
-func (s *session) undo(statements ...string) error {
+// undo calls run although the operation has failed. It uses a new connection, because cancellation breaks those in use.
+func (s *session) undo(run func(*session)) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), undoTimeout)
 	defer cancel()
 	o := &operation{ctx: ctx}
-	s.in(o).open(statements...).close()
+	s = s.in(o).open()
+	defer s.close()
+	run(s)
 	return o.err
 }
 

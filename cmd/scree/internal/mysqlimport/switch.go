@@ -50,7 +50,7 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 	}
 	var at position
 	if m.step(aborted, func() { at = m.drain(channels, state) }); m.err != nil {
-		return nil, errors.Join(m.err, m.from.undo(state.restore...), handover.abortWarnings())
+		return nil, errors.Join(m.err, m.from.undo(func(s *session) { s.exec(state.restore...) }), handover.abortWarnings())
 	}
 	stored := m.channelWarnings(channels) // they are dropped with the channels
 	m.removeChannels(channels)
