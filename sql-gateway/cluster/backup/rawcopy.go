@@ -104,14 +104,14 @@ func (l *logWriter) copyRawKeys(ctx context.Context) (err error) {
 	defer func() {
 		if err != nil {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-			err = errors.Join(err, deleteAll(ctx, objectstore.Below(l.To, dir)))
+			err = errors.Join(err, deleteUnfinished(ctx, objectstore.Below(l.To, dir)))
 			cancel()
 		}
 	}()
 	raw.Files, err = w.copy(ctx)
 	if errors.Is(err, kvclient.ErrNoExport) {
 		l.Logger.Warn("the log backup does not include the raw keys of TiKV clients", "err", err)
-		return deleteAll(ctx, objectstore.Below(l.To, dir))
+		return deleteUnfinished(ctx, objectstore.Below(l.To, dir))
 	}
 	if err != nil || w.written.Load() == 0 && l.raw != nil && len(raw.Files) == len(l.raw.Files) {
 		return err

@@ -150,3 +150,14 @@ func TestEarliestRestorableTime(t *testing.T) {
 	require.Equal(t, minute(20), own.earliest(minute(20)))
 	require.Equal(t, minute(30), own.earliest(minute(30)), "the log has been restarted")
 }
+
+func TestCleanupOfAFailedBackupKeepsForeignObjects(t *testing.T) {
+	store, err := objectstore.Open(t.TempDir())
+	require.NoError(t, err)
+	l := stubLocation{t, store}
+	l.putFull("", Manifest{})
+	l.put("000002-2"+fileSuffix, "raw-000001"+fileSuffix, rawManifestName)
+	foreign := append(l.putFull("other/", Manifest{}), l.put("notes.txt", "mine"+fileSuffix)...)
+	require.NoError(t, deleteUnfinished(t.Context(), store))
+	require.ElementsMatch(t, foreign, l.names())
+}

@@ -59,7 +59,7 @@ func Write(ctx context.Context, c *kvclient.Client, o Options) (_ *Manifest, err
 	defer func() {
 		if err != nil {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-			err = errors.Join(err, deleteAll(ctx, o.To))
+			err = errors.Join(err, deleteUnfinished(ctx, o.To))
 			cancel()
 		}
 	}()
@@ -155,11 +155,12 @@ func requireEmpty(ctx context.Context, to objectstore.Store) error {
 	return nil
 }
 
-// deleteAll deletes every object in to, beginning with the manifest that a failed Put may have written.
-func deleteAll(ctx context.Context, to objectstore.Store) error {
+// deleteUnfinished deletes the files of a backup or a raw key copy, beginning with the manifest that a failed Put may have written.
+// Other objects stay: the location was empty at the start, but others can write to it.
+func deleteUnfinished(ctx context.Context, to objectstore.Store) error {
 	errs := []error{to.Delete(ctx, manifestName)}
 	for o, err := range to.List(ctx, "") {
-		if err == nil {
+		if err == nil && (isBackupFile(o.Name) || o.Name == rawManifestName) {
 			err = to.Delete(ctx, o.Name)
 		}
 		errs = append(errs, err)
