@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/scree-db/scree/internal/files/durable"
 )
@@ -63,16 +64,44 @@ func StoredIdentity(dir string, log *slog.Logger) (cluster, member uint64, err e
 	return f.ClusterID, f.MemberID, err
 }
 
-// Discard deletes the directory of a member that was removed, if it exists. A crash leaves it whole or absent.
+// memberEntries are the names that a member creates in its directory.
+var memberEntries = []string{"member", "MEMBER", "MEMBER.tmp"}
+
+// Discard deletes the data of a member that was removed, and its directory unless that has other files. A crash leaves the data
+// whole or absent.
 func Discard(dir string) error {
 	trash := dir + ".removed"
-	if err := os.RemoveAll(trash); err != nil {
+	if err := emptyTrash(trash, dir); err != nil {
 		return err
 	}
-	if err := os.Rename(dir, trash); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return os.RemoveAll(trash)
+	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return slices.Contains(memberEntries, e.Name()) }) {
+		return nil
+	}
+	if err := os.Rename(dir, trash); err != nil {
+		return err
+	}
+	return emptyTrash(trash, dir)
+}
+
+// emptyTrash deletes a member's data from trash. If other files remain, it renames trash back to dir.
+func emptyTrash(trash, dir string) error {
+	for _, name := range memberEntries {
+		if err := os.RemoveAll(filepath.Join(trash, name)); err != nil {
+			return err
+		}
+	}
+	switch err := os.Remove(trash); {
+	case errors.Is(err, fs.ErrExist): // not empty
+		return os.Rename(trash, dir)
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	default:
+		return err
+	}
 }
 
 // add records the address of a member.
