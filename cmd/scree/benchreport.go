@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +58,8 @@ func (r *benchReport) run(cmd *cobra.Command, to *login) (err error) {
 		}
 		servers = append(servers, other.Server)
 	}
-	out, err := os.Create(r.file)
+	// A bad path fails before the benchmark, but an existing file keeps its contents until there is a report.
+	out, err := os.OpenFile(r.file, os.O_WRONLY|os.O_CREATE, 0o666)
 	if err != nil {
 		return err
 	}
@@ -70,7 +72,11 @@ func (r *benchReport) run(cmd *cobra.Command, to *login) (err error) {
 		}
 		report.Servers = append(report.Servers, m)
 	}
-	if err := report.Write(out); err != nil {
+	var page bytes.Buffer
+	if err := report.Write(&page); err != nil {
+		return err
+	}
+	if err := os.WriteFile(r.file, page.Bytes(), 0o666); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "report written to %s\n", r.file)

@@ -44,9 +44,10 @@ const loadDatabase = "tpch"
 func newLoad() *cobra.Command {
 	var to login
 	cmd := &cobra.Command{
-		Use:     "load tpch:SCALE",
-		Short:   "Load a data set through a gateway",
-		Long:    "Recreates the database tpch and fills it with TPC-H rows of the given scale. Does nothing if they are loaded already.",
+		Use:   "load tpch:SCALE",
+		Short: "Load a data set through a gateway",
+		Long: "Fills the tables of TPC-H in the database tpch with rows of the given scale. Does nothing if they are loaded already.\n" +
+			"It replaces the tables of an earlier load, which a comment marks, and fails if other tables have their names.",
 		Example: "  scree load tpch:0.1",
 		Args:    cobra.ExactArgs(1),
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/scree-db/scree/internal/benchtable"
 )
 
 // Progress is told how many rows of a table have been handed to the server so far. It is called from several goroutines.
@@ -40,16 +42,20 @@ type Source interface {
 	Generate(group []string, out map[string]io.Writer) error
 }
 
-// Load drops and makes database name and fills it with the rows of src.
+// Load fills the tables of TPC-H in database name with the rows of src. It replaces the tables of an earlier Load, and fails if
+// others have their names. The rest of the database stays.
 func Load(ctx context.Context, db *sql.DB, name string, src Source, progress Progress) error {
-	statements := []string{"DROP DATABASE IF EXISTS `" + name + "`", "CREATE DATABASE `" + name + "`"}
+	definitions := map[string]string{}
 	for _, ddl := range schema {
-		statements = append(statements, strings.Replace(ddl, "CREATE TABLE ", "CREATE TABLE `"+name+"`.", 1))
+		table, definition, _ := strings.Cut(strings.TrimPrefix(ddl, "CREATE TABLE "), " ")
+		definitions[table] = definition
 	}
-	for _, stmt := range statements {
-		if _, err := db.ExecContext(ctx, stmt); err != nil {
-			return fmt.Errorf("%s: %w", firstWords(stmt), err)
-		}
+	var tables []benchtable.Table
+	for _, table := range slices.Backward(slices.Concat(Tables...)) { // region means a complete load, so it is dropped first
+		tables = append(tables, benchtable.Table{Name: table, Definition: definitions[table]})
+	}
+	if err := benchtable.Recreate(ctx, db, name, tables...); err != nil {
+		return err
 	}
 	for _, group := range Tables {
 		if err := loadGroup(ctx, db, name, src, group, progress); err != nil {
@@ -67,11 +73,6 @@ func Analyze(ctx context.Context, db *sql.DB, name string) error {
 		}
 	}
 	return nil
-}
-
-func firstWords(stmt string) string {
-	words := strings.Fields(stmt)
-	return strings.Join(words[:min(3, len(words))], " ")
 }
 
 // readerNames gives each LOAD DATA statement of the process a name of its own for its rows.

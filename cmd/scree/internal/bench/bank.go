@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+
+	"github.com/scree-db/scree/internal/benchtable"
 )
 
 // Bank moves money between two accounts a transaction, and checks that none is made or lost: in the end, and now and then
@@ -24,8 +26,7 @@ func (b Bank) Prepare(ctx context.Context, db *sql.DB) error {
 	if b.Accounts < 2 {
 		return errors.New("--accounts must be at least 2")
 	}
-	if err := run(ctx, db, "CREATE DATABASE IF NOT EXISTS "+Database, "DROP TABLE IF EXISTS "+Database+".bank",
-		"CREATE TABLE "+Database+".bank (id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)"); err != nil {
+	if err := benchtable.Recreate(ctx, db, Database, bankTable); err != nil {
 		return err
 	}
 	return fill(ctx, db, Database+".bank", b.Accounts, func(id int64) string { return fmt.Sprintf("(%d,%d)", id, accountStart) })

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
+
+	"github.com/scree-db/scree/internal/benchtable"
 )
 
 // Point reads single rows by primary key, with a prepared statement, and compares what it gets with what the key says.
@@ -25,18 +27,17 @@ func (p Point) Prepare(ctx context.Context, db *sql.DB) error {
 	if p.Rows < 1 {
 		return errors.New("--rows must be at least 1")
 	}
-	if err := run(ctx, db, "CREATE DATABASE IF NOT EXISTS "+Database,
-		"CREATE TABLE IF NOT EXISTS "+Database+".point (id BIGINT PRIMARY KEY, payload CHAR(120) NOT NULL)"); err != nil {
+	old, err := benchtable.Existing(ctx, db, Database, pointTable)
+	if err != nil {
 		return err
 	}
-	var have int64
-	if err := db.QueryRowContext(ctx, "SELECT COUNT(*) FROM "+Database+".point").Scan(&have); err != nil {
-		return err
+	if len(old) > 0 {
+		var have int64
+		if err := db.QueryRowContext(ctx, "SELECT COUNT(*) FROM "+old[0]).Scan(&have); err != nil || have == p.Rows {
+			return err
+		}
 	}
-	if have == p.Rows {
-		return nil
-	}
-	if err := run(ctx, db, "TRUNCATE TABLE "+Database+".point"); err != nil {
+	if err := benchtable.Recreate(ctx, db, Database, pointTable); err != nil {
 		return err
 	}
 	return fill(ctx, db, Database+".point", p.Rows, func(id int64) string { return fmt.Sprintf("(%d,'%s')", id, payload(id)) })
@@ -72,16 +73,6 @@ func (c *pointClient) Do(ctx context.Context, r *rand.Rand) error {
 }
 
 func (c *pointClient) Close() error { return c.stmt.Close() }
-
-// run executes statements one after the other.
-func run(ctx context.Context, db *sql.DB, statements ...string) error {
-	for _, s := range statements {
-		if _, err := db.ExecContext(ctx, s); err != nil {
-			return fmt.Errorf("%s: %w", s, err)
-		}
-	}
-	return nil
-}
 
 // fill inserts the rows 0 to n of a table, written as VALUES has them.
 func fill(ctx context.Context, db *sql.DB, table string, n int64, row func(id int64) string) error {
