@@ -47,7 +47,7 @@ func (o *analyticsOptions) register(fs *flag.FlagSet) {
 	fs.StringVar(&o.scaleOut, "scaleout", "", "run TPC-H and large joins and groupings in one process and on clusters with these "+
 		"numbers of stores, such as 1,3,6, and report CPU time and bytes per process")
 	fs.StringVar(&o.duckdb, "duckdb", "bin/duckdb", "DuckDB for -analytics and -changing, from `make duckdb`; empty: none")
-	fs.StringVar(&o.dir, "dir", "", "directory that keeps the data of -analytics and -mixed for the next run")
+	fs.StringVar(&o.dir, "dir", "", "directory that keeps the data of -analytics and -mixed for the next run; empty at first")
 	fs.StringVar(&o.config, "config", "", "configuration file for Scree in -analytics, -mixed, -changing and -ch")
 }
 
@@ -83,6 +83,8 @@ type sqlEngine interface {
 	// query runs a query and discards its rows. answer returns them in the format of tpch.Rows.
 	query(ctx context.Context, text string) error
 	answer(ctx context.Context, text string) ([]string, error)
+	// collatedAnswer is answer with text compared as in mysqlCollation.
+	collatedAnswer(ctx context.Context, text string) ([]string, error)
 	// joinEstimate returns the rows that the planner expects of a query's last join.
 	joinEstimate(ctx context.Context, text string) (float64, error)
 }

@@ -195,7 +195,8 @@ func (t *lagTrial) reportLarge(ctx context.Context, w io.Writer, rows int) error
 	for _, step := range []bulkStep{
 		{name: "INSERT ... SELECT", text: fmt.Sprintf("INSERT INTO log.large "+
 			"WITH RECURSIVE s (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM s WHERE n < 215) "+
-			"SELECT n, n * 7919 %% 1000003, MD5(n), SHA1(n) FROM (SELECT (x.n * 216 + y.n) * 216 + z.n AS n FROM s x, s y, s z) numbers "+
+			"SELECT n, n * 7919 %% 1000003, MD5(n), CONCAT('éя天', LEFT(SHA1(n), 32)) "+
+			"FROM (SELECT (x.n * 216 + y.n) * 216 + z.n AS n FROM s x, s y, s z) numbers "+
 			"WHERE n < %d", rows)},
 		{name: "UPDATE of a plain column", text: "UPDATE log.large SET b = MD5(b)"},
 		{name: "UPDATE of an indexed column", text: "UPDATE log.large SET a = a + 1"},

@@ -20,8 +20,8 @@ type bulkStep struct {
 const bulkScan = "SELECT CONCAT(COUNT(*), ' ', COALESCE(SUM(a), 0), ' ', COALESCE(SUM(LENGTH(c)), 0)) FROM t"
 
 var bulkSteps = []bulkStep{
-	{name: "INSERT ... SELECT", text: "INSERT INTO t SELECT n * 2654435761 % 4294967296, n * 7919 % 1000003, MD5(n), SHA1(n) " +
-		"FROM source"},
+	{name: "INSERT ... SELECT", text: "INSERT INTO t SELECT n * 2654435761 % 4294967296, n * 7919 % 1000003, MD5(n), " +
+		"CONCAT(ELT(1 + n % 4, 'note', 'café', 'фото', '天気'), SHA1(n)) FROM source"},
 	{name: "scan after it", text: bulkScan, query: true},
 	{name: "UPDATE of an indexed column", text: "UPDATE t SET a = a + 1"},
 	{name: "scan after it", text: bulkScan, query: true},
@@ -92,7 +92,8 @@ func runBulk(ctx context.Context, s server, rows int) (figures []bulkFigure, err
 	}
 	defer conn.Close()
 	setup := []string{
-		"CREATE DATABASE large", "USE large", "CREATE TABLE source (n BIGINT PRIMARY KEY)", "INSERT INTO source VALUES (1)",
+		"CREATE DATABASE large CHARACTER SET utf8mb4", "USE large",
+		"CREATE TABLE source (n BIGINT PRIMARY KEY)", "INSERT INTO source VALUES (1)",
 		"CREATE TABLE t (id BIGINT PRIMARY KEY, a INT, b CHAR(32), c VARCHAR(100), KEY (a), KEY (b))",
 	}
 	for have := 1; have < rows; have *= 2 {

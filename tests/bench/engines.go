@@ -85,6 +85,9 @@ func (s *screeEngine) load(ctx context.Context, of *querySet, rows func() (rowFi
 			return false, fmt.Errorf("%s: %w", text, err)
 		}
 	}
+	if err := s.checkCollations(ctx); err != nil {
+		return false, err
+	}
 	g, limited := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.NumCPU())
 	for _, table := range of.tables() {
@@ -95,6 +98,16 @@ func (s *screeEngine) load(ctx context.Context, of *querySet, rows func() (rowFi
 	}
 	_, err = s.conn.ExecContext(ctx, "CREATE TABLE loaded (version INT)")
 	return true, err
+}
+
+// checkCollations fails unless all text columns have the collation that the figures are reported for.
+func (s *screeEngine) checkCollations(ctx context.Context) error {
+	others, err := s.answer(ctx, "SELECT table_name, column_name, collation_name FROM information_schema.columns "+
+		"WHERE table_schema = DATABASE() AND collation_name <> '"+mysqlCollation+"'")
+	if err == nil && len(others) > 0 {
+		err = fmt.Errorf("a column does not have the collation %s: %s", mysqlCollation, others[0])
+	}
+	return err
 }
 
 func (s *screeEngine) loadTable(ctx context.Context, table, file string) error {
@@ -122,6 +135,10 @@ func (s *screeEngine) query(ctx context.Context, text string) error {
 
 func (s *screeEngine) answer(ctx context.Context, text string) ([]string, error) {
 	return tpch.Rows(ctx, s.conn, text)
+}
+
+func (s *screeEngine) collatedAnswer(ctx context.Context, text string) ([]string, error) {
+	return s.answer(ctx, text)
 }
 
 // duckDB drives the program in tools/duckdb.
@@ -218,6 +235,20 @@ func (d *duckDB) query(_ context.Context, text string) error {
 
 func (d *duckDB) answer(_ context.Context, text string) ([]string, error) {
 	return d.send("rows ", text)
+}
+
+// likeCondition matches a LIKE of a column and a literal.
+var likeCondition = regexp.MustCompile(`(?i)([\w.]+)\s+(NOT\s+)?I?LIKE\s+('[^']*')`)
+
+// collatedAnswer compares text by the Unicode Collation Algorithm, without case and accents. Timed queries compare bytes, which is
+// DuckDB's default. Its LIKE ignores the default collation.
+func (d *duckDB) collatedAnswer(ctx context.Context, text string) ([]string, error) {
+	if err := d.query(ctx, "SET default_collation = 'nocase.noaccent.en_us'"); err != nil {
+		return nil, err
+	}
+	text = likeCondition.ReplaceAllString(cmp.Or(d.spellings[text], text), "strip_accents($1) ${2}ILIKE strip_accents($3)")
+	rows, err := d.answer(ctx, text)
+	return rows, errors.Join(err, d.query(ctx, "RESET default_collation"))
 }
 
 // send writes a statement to the process as one line and reads the reply. The prefix "rows " requests the result rows.

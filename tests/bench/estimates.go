@@ -60,7 +60,7 @@ var (
 )
 
 func (s *screeEngine) joinEstimate(ctx context.Context, text string) (float64, error) {
-	plan, err := s.answer(ctx, "EXPLAIN "+text)
+	plan, err := s.answer(ctx, "EXPLAIN FORMAT='row' "+text)
 	if err != nil {
 		return 0, err
 	}

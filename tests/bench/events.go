@@ -17,6 +17,7 @@ func newEvents(o *options) (*querySet, error) {
 		r, requests := rand.New(rand.NewPCG(5, 6)), rand.New(rand.NewPCG(7, 8))
 		skewed := func(n int) int { return r.IntN(1 + r.IntN(n)) }
 		oneOf := func(values ...string) string { return values[skewed(len(values))] }
+		named := func(n int) string { return fmt.Sprint(word(n), "-", n) }
 		signup := func(user int) int { return user * 7919 % days }
 		err := files.writeTable("users", func(w *rowWriter) {
 			for user := range users {
@@ -32,10 +33,10 @@ func newEvents(o *options) (*querySet, error) {
 				if at.Month() == time.March && at.Day() == 30 && at.Hour() == 2 { // this hour does not exist in Europe/Berlin
 					at = at.Add(time.Hour)
 				}
-				w.row(id+1, at.Format(time.DateTime), requests.IntN(1+requests.IntN(users)), fmt.Sprint("service-", requests.IntN(12)),
+				w.row(id+1, at.Format(time.DateTime), requests.IntN(1+requests.IntN(users)), "api-"+word(requests.IntN(12)),
 					[]int{200, 200, 200, 200, 200, 304, 404, 500}[requests.IntN(8)], fmt.Sprintf("%.3f", 40*requests.ExpFloat64()),
-					fmt.Sprintf(`{"browser": "b%d", "cached": %t, "geo": {"city": "c%d"}, "items": %d, "plan": "%s", "trace": "%x"}`,
-						requests.IntN(8), requests.IntN(4) == 0, requests.IntN(1+requests.IntN(500)), requests.IntN(20),
+					fmt.Sprintf(`{"browser": "b%d", "cached": %t, "geo": {"city": "%s"}, "items": %d, "plan": "%s", "trace": "%x"}`,
+						requests.IntN(8), requests.IntN(4) == 0, named(requests.IntN(1+requests.IntN(500))), requests.IntN(20),
 						[]string{"free", "pro", "team"}[requests.IntN(3)], requests.Uint64()))
 			}
 		})
@@ -51,8 +52,8 @@ func newEvents(o *options) (*querySet, error) {
 					amount = fmt.Sprintf("%d.%02d", skewed(500), r.IntN(100))
 				}
 				w.row(id[:8]+"-"+id[8:12]+"-"+id[12:16]+"-"+id[16:20]+"-"+id[20:], user, at.Format(time.DateTime), kind,
-					oneOf("US", "DE", "IN", "BR", "JP", "GB", "FR", "PL", "NG", "MX"), oneOf("phone", "desktop", "tablet"),
-					fmt.Sprintf("/catalog/item/%d", skewed(20_000)), amount, skewed(30_000))
+					oneOf("US", "DE", "IN", "BR", "JP", "GB", "FR", "PL", "NG", "MX"), oneOf("móvil", "desktop", "планшет"),
+					"/catalog/"+named(skewed(20_000)), amount, skewed(30_000))
 			}
 		})
 	})

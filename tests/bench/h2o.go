@@ -18,7 +18,7 @@ func newH2O(o *options) (*querySet, error) {
 			return func(w *rowWriter) {
 				for _, i := range r.Perm(n) {
 					id := 1 + i + n/10
-					w.row(id, fmt.Sprintf("id%d", id), measure())
+					w.row(id, h2oName(id, 1), measure())
 				}
 			}
 		}
@@ -28,15 +28,15 @@ func newH2O(o *options) (*querySet, error) {
 		}{
 			{"x", func(w *rowWriter) {
 				for range rows {
-					w.row(fmt.Sprintf("id%03d", key(lowCardinality)), fmt.Sprintf("id%03d", key(lowCardinality)),
-						fmt.Sprintf("id%010d", key(rows/lowCardinality)), key(lowCardinality), key(lowCardinality),
+					w.row(h2oName(key(lowCardinality), 3), h2oName(key(lowCardinality), 3),
+						h2oName(key(rows/lowCardinality), 10), key(lowCardinality), key(lowCardinality),
 						key(rows/lowCardinality), key(5), key(15), measure())
 				}
 			}},
 			{"facts", func(w *rowWriter) {
 				for _, i := range r.Perm(rows) {
 					medium := key(mediumRows)
-					w.row(key(smallRows), medium, 1+i, fmt.Sprintf("id%d", medium), measure())
+					w.row(key(smallRows), medium, 1+i, h2oName(medium, 1), measure())
 				}
 			}},
 			{"small", dimension(smallRows)},
@@ -49,4 +49,10 @@ func newH2O(o *options) (*querySet, error) {
 		}
 		return nil
 	})
+}
+
+// h2oName returns the text form of a key, with at least the given number of digits. H2O's prefix is always id.
+func h2oName(key, digits int) string {
+	prefixes := [...]string{"id", "ré", "id", "ид", "id", "番号"}
+	return fmt.Sprintf("%s%0*d", prefixes[key%len(prefixes)], digits, key)
 }

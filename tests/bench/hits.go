@@ -39,30 +39,25 @@ func (g *hits) rarely(in int, value func() any, otherwise any) any {
 
 func (g *hits) number(n int) func() any { return func() any { return 1 + g.skewed(n) } }
 
-var hitsWords = strings.Fields(`buy cheap new red winter summer shoes phone car flat rent news weather map film music game
-	photo price review used garden
-	house travel hotel flight google yandex video recipe school doctor bank credit job holiday gift book ticket tyre window
-		door kitchen lamp`)
-
-func (g *hits) phrase(words int) string {
+func (g *hits) phrase(longest int) string {
 	var b strings.Builder
-	for i := range 1 + g.IntN(words) {
+	for i := range 1 + g.IntN(longest) {
 		if i > 0 {
 			b.WriteByte(' ')
 		}
-		b.WriteString(hitsWords[g.skewed(len(hitsWords))])
+		b.WriteString(words[g.skewed(len(words))])
 	}
 	return b.String()
 }
 
 func (g *hits) url(user int) string {
-	return fmt.Sprintf("http://%s%d.example/%s/%d?from=%s", hitsWords[g.skewed(len(hitsWords))], g.skewed(300),
-		hitsWords[g.IntN(len(hitsWords))], g.skewed(20_000), hitsWords[user%len(hitsWords)])
+	return fmt.Sprintf("http://%s%d.example/%s/%d?from=%s", words[g.skewed(len(words))], g.skewed(300),
+		words[g.IntN(len(words))], g.skewed(20_000), word(user))
 }
 
 func (g *hits) writeRegions(w *rowWriter) {
 	for i := range hitsRegions {
-		w.row(i+1, fmt.Sprintf("region %d", i+1), []string{"DE", "FR", "IN", "US", "BR", "RU", "CN", "JP"}[g.skewed(8)],
+		w.row(i+1, fmt.Sprintf("%s %d", word(i), i+1), []string{"DE", "FR", "IN", "US", "BR", "RU", "CN", "JP"}[g.skewed(8)],
 			1000+g.IntN(5_000_000))
 	}
 }
@@ -75,7 +70,7 @@ func (g *hits) write(w *rowWriter) {
 		at := start.Add(time.Duration(i) * 31 * 24 * time.Hour / time.Duration(g.rows))
 		url := g.url(user)
 		searched := g.rarely(6, func() any { return g.phrase(4) }, "")
-		w.row(i<<12+g.IntN(1<<12), g.IntN(2), strings.ToUpper(hitsWords[user%len(hitsWords)])+" "+g.phrase(6),
+		w.row(i<<12+g.IntN(1<<12), g.IntN(2), strings.ToUpper(word(user))+" "+g.phrase(6),
 			at.Format(time.DateTime), at.Format(time.DateOnly), 1+g.skewed(6000),
 			user*7919%2_000_000_000, 1+g.skewed(hitsRegions), user*1_000_003, g.IntN(3), g.skewed(90), g.skewed(80),
 			url, g.rarely(3, func() any { return "" }, g.url(user+1)), g.rarely(8, func() any { return 1 }, 0),

@@ -106,7 +106,7 @@ func run(ctx context.Context, o *options) error {
 		}
 		defer os.RemoveAll(temporary)
 		dir = temporary
-	} else if err := os.MkdirAll(dir, 0o755); err != nil {
+	} else if err := claimDir(dir); err != nil {
 		return err
 	}
 	switch {

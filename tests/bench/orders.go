@@ -34,7 +34,7 @@ const (
 )
 
 var (
-	orderStatuses = []string{"new", "paid", "packed", "shipped", "delivered", "returned"}
+	orderStatuses = []string{"new", "payé", "packed", "発送済", "доставлен", "returned"}
 	orderDates    = func() (dates [orderDays]string) {
 		for i := range dates {
 			dates[i] = time.Date(2021, 1, 1+i, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
@@ -75,7 +75,7 @@ func (d orderData) write(files rowFiles) error {
 	return files.writeTable("customers", func(w *rowWriter) {
 		r := rand.New(rand.NewPCG(1, 1))
 		for i := range d.customers() {
-			w.row(i+1, fmt.Sprintf("customer %d", i+1), fmt.Sprintf("region %d", r.IntN(25)), r.IntN(5))
+			w.row(i+1, fmt.Sprintf("%s %d", word(i), i+1), word(r.IntN(25)), r.IntN(5))
 		}
 	})
 }
@@ -131,7 +131,7 @@ func (d orderData) appendOrder(b []byte, id int, f rowFormat) []byte {
 		b = append(append(b, f.separator...), f.null...)
 	}
 	number(r.IntN(lots))
-	begin("reference ")
+	begin(word(id) + " ")
 	b = strconv.AppendUint(b, r.Uint64(), 36)
 	end()
 	begin(date)

@@ -20,7 +20,7 @@ func compareResults(ctx context.Context, s *querySet, all []*engineStats) error 
 		}
 		var want []string
 		for i, a := range all {
-			rows, err := a.answer(ctx, q.Text)
+			rows, err := a.collatedAnswer(ctx, q.Text)
 			if err != nil {
 				return fmt.Errorf("%s: %s: %w", a.name(), q.Name, err)
 			}

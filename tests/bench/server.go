@@ -70,6 +70,14 @@ func (p *process) dsn() string {
 }
 
 func (p *process) start() (err error) {
+	// Another server on the port would answer in place of this one, and the benchmark would drop its databases.
+	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", p.mysql))
+	if err != nil {
+		return fmt.Errorf("port of %s: %w", p.label, err)
+	}
+	if err := l.Close(); err != nil {
+		return err
+	}
 	if p.prepare != nil {
 		if err := p.prepare(); err != nil {
 			return err
@@ -90,8 +98,14 @@ func newScree(binary, dir string, more ...string) (*process, error) {
 		return nil, err
 	}
 	return &process{label: "Scree", mysql: mysqlPort + offset, binary: binary,
-		args: append([]string{"playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, more...)}, nil
+		args: append([]string{"playground", mysqlMode, "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, more...)}, nil
 }
+
+// mysqlMode is a flag of every process with a gateway, and mysqlCollation is the default collation in that mode.
+const (
+	mysqlMode      = "--compatibility=mysql"
+	mysqlCollation = "utf8mb4_0900_ai_ci"
+)
 
 // mysqlPort is a playground's own.
 const mysqlPort = 4000

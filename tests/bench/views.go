@@ -138,7 +138,7 @@ func (r *viewRun) loadSales(ctx context.Context) error {
 		"CREATE TABLE sales (id BIGINT PRIMARY KEY, shop INT NOT NULL, day DATE NOT NULL, product INT NOT NULL, quantity INT, "+
 			"amount DECIMAL(10,2))",
 		"CREATE TABLE shops (id INT PRIMARY KEY, region VARCHAR(20))",
-		"INSERT INTO shops SELECT n, CONCAT('region ', n % 20) FROM generate_series(0, 99) s (n)",
+		"INSERT INTO shops SELECT n, CONCAT('région ', n % 20) FROM generate_series(0, 99) s (n)",
 		"LOAD DATA LOCAL INFILE 'Reader::sales' INTO TABLE sales", "ANALYZE TABLE sales, shops")
 	for range 2 { // the columnar replicas exist before anything is measured
 		for _, d := range dashboards {

@@ -37,7 +37,7 @@ func startScree(ctx context.Context, binary, dir string, flags ...string) (c *cl
 		return nil, err
 	}
 	c = &cluster{}
-	args := append([]string{"playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, flags...)
+	args := append([]string{"playground", "--compatibility=mysql", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, flags...)
 	if c.server, err = launch.Start(exec.Command(binary, args...)); err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 -- Large windows, groupings, distinct counts, percentiles, sorts and rollups over the tables of TPC-H.
 SELECT COUNT(*), SUM(rn) FROM (SELECT ROW_NUMBER() OVER (PARTITION BY o_custkey ORDER BY o_orderdate) rn FROM orders) t;
 SELECT COUNT(*) FROM (SELECT l_partkey, l_suppkey, SUM(l_quantity) s FROM lineitem GROUP BY 1, 2) t WHERE s > 300;
--- Scree ignores trailing spaces in any case, and DuckDB does not.
 SELECT COUNT(DISTINCT RTRIM(l_comment)) FROM lineitem;
 SELECT l_shipmode, ROUND(MEDIAN(l_extendedprice)) FROM lineitem GROUP BY 1 ORDER BY 1 LIMIT 1;
 SELECT SUM(s) FROM (

@@ -15,7 +15,9 @@ SELECT os, user_agent, COUNT(*) AS c FROM hits GROUP BY os, user_agent ORDER BY 
 SELECT user_id FROM hits WHERE user_id = 435090932899;
 SELECT COUNT(*) FROM hits WHERE url LIKE '%google%';
 SELECT search_phrase, MIN(url), COUNT(*) AS c FROM hits WHERE url LIKE '%google%' AND search_phrase <> '' GROUP BY search_phrase ORDER BY c DESC, 1 LIMIT 10;
-SELECT search_phrase, MIN(url), MIN(title), COUNT(*) AS c, COUNT(DISTINCT user_id) FROM hits WHERE title LIKE '%GOOGLE%' AND url NOT LIKE '%.google%' AND search_phrase <> '' GROUP BY search_phrase ORDER BY c DESC, 1 LIMIT 10;
+SELECT search_phrase, MIN(url), MIN(title), COUNT(*) AS c, COUNT(DISTINCT user_id) FROM hits WHERE title LIKE '%GOOGLE%' AND url NOT LIKE '%.google%' AND search_phrase <> '' GROUP BY search_phrase ORDER BY c DESC, 1 LIMIT 10
+/* DuckDB */ SELECT search_phrase, MIN(url), MIN(title), COUNT(*) AS c, COUNT(DISTINCT user_id) FROM hits
+	WHERE title ILIKE '%GOOGLE%' AND url NOT LIKE '%.google%' AND search_phrase <> '' GROUP BY search_phrase ORDER BY c DESC, 1 LIMIT 10;
 SELECT * FROM hits WHERE url LIKE '%google%' ORDER BY event_time, watch_id LIMIT 10;
 SELECT search_phrase, event_time FROM hits WHERE search_phrase <> '' ORDER BY event_time, search_phrase LIMIT 10;
 SELECT search_phrase FROM hits WHERE search_phrase <> '' ORDER BY search_phrase LIMIT 10;
