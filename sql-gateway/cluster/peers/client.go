@@ -45,6 +45,7 @@ func (c *Cluster) withPeer(
 	defer cancel()
 	conn, err := db.Conn(ctx)
 	if err == nil {
+		defer conn.Close() // db.Close leaves a connection open that is in use
 		err = do(ctx, conn)
 	}
 	if err != nil && !errors.As(err, new(*driver.MySQLError)) {
