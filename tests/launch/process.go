@@ -175,11 +175,11 @@ func (p *Process) Report() string {
 
 // log returns the log in the data directory of a scree process, or the reason why it cannot be read.
 func (p *Process) log() string {
-	i := slices.Index(p.cmd.Args, "--data-dir")
-	if i < 0 || i+1 == len(p.cmd.Args) {
+	dir := p.flag("--data-dir")
+	if dir == "" {
 		return ""
 	}
-	text, err := os.ReadFile(filepath.Join(p.cmd.Args[i+1], "scree.log"))
+	text, err := os.ReadFile(filepath.Join(dir, "scree.log"))
 	if err != nil {
 		return err.Error()
 	}
