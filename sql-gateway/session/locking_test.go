@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -126,35 +125,4 @@ func TestOptimisticLocksWithCachedPlans(t *testing.T) {
 		refused(t, c[0], 9007, "Write conflict", "commit")
 	}
 	require.Equal(t, []string{"1|4", "2|1"}, lines(t, c[0], "select * from o"))
-}
-
-// Statements that find rows by a unique key lock the rows that have that key when the lock is granted.
-func TestLocksByUniqueKey(t *testing.T) {
-	parallel(t)
-	const swap = "update p set u = -u where id in (1, 3); update p set u = 40 + u where id in (1, 3)"
-	r := rowLockTest{T: t, db: open(t, ""), conns: make(map[string]*rowLockConn)}
-	for _, tc := range []struct{ change, waits, want, after string }{
-		{"update p set u = 11 where id = 1", "select id from p where u = 10 for update", "rows", "1|1|11 2|2|20 3|3|30"},
-		{"update p set u = id + 9 where id < 3 order by id desc", "select id from p where u = 10 for update",
-			"rows 1", "1|1|10 2|2|11 3|3|30"},
-		{swap, "select id from p where u = 10 for update", "rows 3", "1|1|30 2|2|20 3|3|10"},
-		{swap, "update p set v = 7 where u = 10", "ok 1", "1|1|30 2|2|20 3|7|10"},
-		{swap, "delete from p where u in (10, 20)", "ok 2", "1|1|30"},
-		{"delete from p where id = 1", "update p set v = 7 where u = 10", "ok 0", "2|2|20 3|3|30"},
-	} {
-		for range 3 { // the later iterations use cached plans
-			for _, statement := range rowLockTables {
-				mustExec(t, r.db, statement)
-			}
-			r.step(r.conn("x"), "begin", "ok 0")
-			do(t, r.conn("x").Conn, strings.Split(tc.change, "; ")...)
-			r.step(r.conn("a"), "begin", "ok 0")
-			r.step(r.conn("a"), tc.waits, "waits")
-			r.step(r.conn("x"), "commit", "ok 0")
-			r.step(r.conn("a"), "", tc.want)
-			r.step(r.conn("a"), "commit", "ok 0")
-			require.Equal(t, tc.after, strings.Join(lines(t, r.conn("a").Conn, "select id, v, u from p order by id"), " "), tc.waits)
-		}
-	}
-	mustExec(t, r.db, rowLockTables[0])
 }

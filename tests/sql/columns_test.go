@@ -18,6 +18,7 @@ import (
 
 	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/raftstore"
+	"github.com/scree-db/scree/tests/sqlscript"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
@@ -45,13 +46,13 @@ func runOverColumns(t *testing.T, paths []string) {
 			conn := connect(t, c.DB, "DROP DATABASE IF EXISTS script", "CREATE DATABASE script DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")
 			datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 				var out strings.Builder
-				for _, stmt := range statements(d.Input) {
+				for _, stmt := range sqlscript.Statements(d.Input) {
 					first := out.Len()
-					answer(&out, conn, stmt)
+					sqlscript.Answer(&out, conn, stmt)
 					if strings.HasPrefix(strings.ToUpper(stmt), "SELECT") {
 						c.WaitColumns()
 						var again strings.Builder
-						answer(&again, conn, stmt)
+						sqlscript.Answer(&again, conn, stmt)
 						require.Equal(t, out.String()[first:], again.String(), stmt)
 					}
 				}

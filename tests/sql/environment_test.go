@@ -16,6 +16,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/sqlscript"
 )
 
 // systemZone is the process's time zone in all tests of this package. Its daylight saving shift is half an hour.
@@ -134,8 +136,8 @@ func (env environment) run(t *testing.T, db *sql.DB, path string) (blocks []bloc
 		var out strings.Builder
 		b := block{pos: d.Pos, ours: d.Cmd == "ours", expected: d.Expected}
 		if !b.ours || *judge == "" {
-			for _, stmt := range statements(d.Input) {
-				answer(&out, conn, stmt)
+			for _, stmt := range sqlscript.Statements(d.Input) {
+				sqlscript.Answer(&out, conn, stmt)
 			}
 		}
 		seen[d.Input]++

@@ -8,6 +8,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/sqlscript"
 )
 
 // TestInsertIDs checks the affected-row count and insert ID in the OK packet of DML statements, and LAST_INSERT_ID() afterwards.
@@ -19,10 +21,10 @@ func TestInsertIDs(t *testing.T) {
 		conn := connect(t, db, "DROP DATABASE IF EXISTS script", "CREATE DATABASE script")
 		ctx := context.Background()
 		var out strings.Builder
-		for _, stmt := range statements(d.Input) {
+		for _, stmt := range sqlscript.Statements(d.Input) {
 			res, err := conn.ExecContext(ctx, stmt)
 			if err != nil {
-				fmt.Fprintln(&out, describe(err))
+				fmt.Fprintln(&out, sqlscript.Describe(err))
 				continue
 			}
 			rows, err := res.RowsAffected()

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/tests/sqlscript"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
@@ -91,7 +92,7 @@ func (s reusedSession) exec(t *testing.T, statements ...string) {
 func (s reusedSession) run(t *testing.T, query, from, to int) string {
 	s.exec(t, fmt.Sprintf("SET @a = %d, @b = %d", from, to))
 	var out strings.Builder
-	answer(&out, s.conn, fmt.Sprintf("EXECUTE q%d USING @a, @b", query))
-	answer(&out, s.conn, "SELECT @@warning_count")
+	sqlscript.Answer(&out, s.conn, fmt.Sprintf("EXECUTE q%d USING @a, @b", query))
+	sqlscript.Answer(&out, s.conn, "SELECT @@warning_count")
 	return out.String()
 }

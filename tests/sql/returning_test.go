@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/tests/sqlscript"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
@@ -26,10 +27,10 @@ func TestReturning(t *testing.T) {
 			return d.Expected
 		}
 		var out strings.Builder
-		for _, stmt := range statements(d.Input) {
+		for _, stmt := range sqlscript.Statements(d.Input) {
 			lines, err := namesAndRows(conn.QueryContext(t.Context(), stmt))
 			if err != nil {
-				lines = append(lines, describe(err))
+				lines = append(lines, sqlscript.Describe(err))
 				if strings.Contains(err.Error(), "Error 1235") {
 					lines = []string{err.Error()}
 				}

@@ -12,9 +12,7 @@ package sql
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -23,10 +21,10 @@ import (
 	"time"
 
 	"github.com/cockroachdb/datadriven"
-	"github.com/go-sql-driver/mysql"
+	_ "github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/tpch"
+	"github.com/scree-db/scree/tests/sqlscript"
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
@@ -86,61 +84,11 @@ func runScript(t *testing.T, conn *sql.Conn, path string) {
 			return d.Expected
 		}
 		var out strings.Builder
-		for _, stmt := range statements(d.Input) {
-			answer(&out, conn, stmt)
+		for _, stmt := range sqlscript.Statements(d.Input) {
+			sqlscript.Answer(&out, conn, stmt)
 		}
 		return out.String()
 	})
-}
-
-// statements splits at semicolons that end a line.
-func statements(text string) []string {
-	var out []string
-	for _, s := range strings.Split(text+"\n", ";\n") {
-		if s = strings.TrimSpace(s); s != "" {
-			out = append(out, s)
-		}
-	}
-	return out
-}
-
-func answer(out *strings.Builder, conn *sql.Conn, stmt string) {
-	ctx := context.Background()
-	switch strings.ToUpper(strings.Fields(stmt)[0]) {
-	case "SELECT", "SHOW", "WITH", "(SELECT", "(WITH", "VALUES", "TABLE", "DESC", "DESCRIBE", "EXPLAIN", "EXECUTE":
-		rows, err := tpch.Rows(ctx, conn, stmt)
-		for _, r := range rows {
-			fmt.Fprintln(out, r)
-		}
-		if err != nil {
-			fmt.Fprintln(out, describe(err))
-		} else if len(rows) == 0 {
-			fmt.Fprintln(out, "no rows")
-		}
-	default:
-		res, err := conn.ExecContext(ctx, stmt)
-		if err != nil {
-			fmt.Fprintln(out, describe(err))
-			return
-		}
-		n, err := res.RowsAffected()
-		if err != nil {
-			fmt.Fprintln(out, describe(err))
-			return
-		}
-		if strings.HasPrefix(strings.ToUpper(stmt), "ALTER") {
-			n = 0 // which ones copy rows, and count them, is up to the server
-		}
-		fmt.Fprintf(out, "OK, %d rows affected\n", n)
-	}
-}
-
-func describe(err error) string {
-	var my *mysql.MySQLError
-	if errors.As(err, &my) {
-		return fmt.Sprintf("ERROR %d", my.Number)
-	}
-	return "ERROR " + err.Error()
 }
 
 func TestMain(m *testing.M) {

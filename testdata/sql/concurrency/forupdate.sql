@@ -209,7 +209,7 @@ OK, 0 rows affected
 # Locks where they cannot be had are refused.
 sql a ours
 BEGIN;
-SELECT * FROM (SELECT id FROM t FOR UPDATE) x;
+SELECT * FROM (SELECT id FROM t FOR UPDATE) x ORDER BY id;
 INSERT INTO h SELECT id, id FROM t FOR UPDATE;
 COMMIT;
 SELECT * FROM (SELECT id FROM t FOR UPDATE) x ORDER BY id;

@@ -1,4 +1,4 @@
-package sql
+package isolation
 
 import (
 	"context"
@@ -10,31 +10,31 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/sqlscript"
 )
 
-// TestConcurrency runs scripts of several sessions, in databases of their own. The block "sql a" runs statements in session
+// testConcurrency runs scripts of several sessions, in databases of their own. The block "sql a" runs statements in session
 // a, "start a" starts one and tells whether it "waits" for a lock or is done, "join a" tells what came of it. Sessions
 // come with their first block. The judge is not asked about blocks with "ours" behind the name.
-func TestConcurrency(t *testing.T) {
-	parallel(t)
-	db := server(t)
+func testConcurrency(t *testing.T, at *site) {
 	paths, err := filepath.Glob("../../testdata/sql/concurrency/*.sql")
 	require.NoError(t, err)
 	require.NotEmpty(t, paths)
 	for _, path := range paths {
 		t.Run(filepath.Base(path), func(t *testing.T) {
-			watch := connect(t, db, "DROP DATABASE IF EXISTS script", "CREATE DATABASE script DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")
-			s := &sessions{db: db, watch: watch, conns: map[string]*sql.Conn{}, started: map[string]chan string{}}
+			at.resetDatabase(t)
+			s := &sessions{site: at, watch: map[string]*sql.Conn{}, conns: map[string]*sql.Conn{}, started: map[string]chan string{}}
 			datadriven.RunTest(t, path, s.run)
 		})
 	}
 }
 
 type sessions struct {
-	db      *sql.DB
+	site    *site
 	conns   map[string]*sql.Conn
 	started map[string]chan string // outcomes of statements under way
-	watch   *sql.Conn
+	watch   map[string]*sql.Conn   // a second connection to the server of each session
 }
 
 func (s *sessions) run(t *testing.T, d *datadriven.TestData) string {
@@ -55,8 +55,11 @@ func (s *sessions) run(t *testing.T, d *datadriven.TestData) string {
 		}
 	}
 	var out strings.Builder
-	for _, stmt := range statements(d.Input) {
-		answer(&out, conn, stmt)
+	for _, stmt := range sqlscript.Statements(d.Input) {
+		sqlscript.Answer(&out, conn, stmt)
+		if split := sqlscript.SplitAfter(stmt); split != "" && *judge == "" {
+			do(t, s.watch[name], split)
+		}
 	}
 	return out.String()
 }
@@ -64,7 +67,10 @@ func (s *sessions) run(t *testing.T, d *datadriven.TestData) string {
 // conn is the connection of a session.
 func (s *sessions) conn(t *testing.T, name string) *sql.Conn {
 	if s.conns[name] == nil {
-		s.conns[name] = connect(t, s.db)
+		n := len(s.conns)
+		s.conns[name], s.watch[name] = s.site.connect(t, n), s.site.connect(t, n)
+		do(t, s.conns[name], "SET time_zone = '+00:00'",
+			"SET sql_mode = 'ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO'")
 	}
 	return s.conns[name]
 }
@@ -76,7 +82,7 @@ func (s *sessions) start(t *testing.T, name string, conn *sql.Conn, stmt string)
 	s.started[name] = outcome
 	go func() {
 		var out strings.Builder
-		answer(&out, conn, stmt)
+		sqlscript.Answer(&out, conn, stmt)
 		outcome <- out.String()
 	}()
 	for {
@@ -84,13 +90,15 @@ func (s *sessions) start(t *testing.T, name string, conn *sql.Conn, stmt string)
 		case out := <-outcome:
 			outcome <- out
 			return "done"
-		case <-time.After(time.Millisecond):
+		case <-time.After(pollInterval):
 		}
-		query := "SELECT COUNT(*) FROM information_schema.processlist WHERE state = 'locking rows' AND id = "
+		// The state begins before the request has reached the store.
+		query := `SELECT COUNT(*) FROM information_schema.processlist
+			WHERE EXISTS (SELECT 1 FROM information_schema.data_lock_waits) AND state = 'locking rows' AND id = `
 		if *judge != "" {
 			query = "SELECT COUNT(*) FROM information_schema.innodb_trx WHERE trx_state = 'LOCK WAIT' AND trx_mysql_thread_id = "
 		}
-		if ask(t, s.watch, query+id) == "1" {
+		if ask(t, s.watch[name], query+id) == "1" {
 			return "waits"
 		}
 	}

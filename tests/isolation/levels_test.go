@@ -1,4 +1,4 @@
-package session_test
+package isolation
 
 import (
 	"strings"
@@ -240,24 +240,23 @@ a => ok 1
 [S] x select v from t where id = 1 => rows 1
 `
 
-var isolationTables = []string{
-	"drop table if exists t, u",
-	"create table t (id int primary key, v int, k int, key (k))", "insert into t values (1, 10, 1), (2, 20, 2)",
-	"create table u (id int primary key, t int, key (t))",
+var isolationTables = &tables{
+	create: []string{
+		"drop table if exists t, u",
+		"create table t (id int primary key, v int, k int, key (k))", "create table u (id int primary key, t int, key (t))",
+		"split table t by (2), (4)",
+	},
+	fill: []string{"delete from t", "delete from u", "insert into t values (1, 10, 1), (2, 20, 2)"},
 }
 
-func TestIsolationLevels(t *testing.T) {
-	parallel(t)
-	db := open(t, "")
-	defer mustExec(t, db, isolationTables[0])
-	for letter, level := range map[string]string{"C": "read committed", "R": "repeatable read", "S": "serializable"} {
+func testLevels(t *testing.T, s *site) {
+	for _, l := range [][2]string{{"C", "read committed"}, {"R", "repeatable read"}, {"S", "serializable"}} {
+		letter, level := l[0], l[1]
 		for text := range strings.SplitSeq(strings.TrimSpace(isolationCases), "\n\n") {
 			name, steps, _ := strings.Cut(text, "\n")
 			t.Run(level+"/"+strings.Trim(name, "# "), func(t *testing.T) {
-				r := rowLockTest{T: t, db: db, conns: make(map[string]*rowLockConn)}
-				for _, statement := range isolationTables {
-					mustExec(t, db, statement)
-				}
+				r := s.newScript(t)
+				r.reset(isolationTables)
 				for _, who := range []string{"a", "b"} {
 					do(t, r.conn(who).Conn, "set session transaction isolation level "+level, "begin")
 				}

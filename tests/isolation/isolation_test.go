@@ -1,0 +1,91 @@
+// Package isolation runs scripts in which sessions on different nodes read, lock and wait for each other. The seed chooses the
+// cluster (see tests/deployment) and the node of each session. To record the answers of testdata/sql/concurrency from MySQL:
+//
+//	go test ./tests/isolation -judge 'root@tcp(127.0.0.1:3306)/' -rewrite
+package isolation
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"flag"
+	"hash/crc32"
+	"path"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/tests/deployment"
+)
+
+var (
+	firstSeed = flag.Uint64("first", 1, "first seed")
+	seeds     = flag.Uint64("seeds", 2, "number of seeds; each runs all scripts")
+	judge     = flag.String("judge", "", "DSN of a MySQL server that answers the scripts of testdata/sql/concurrency instead")
+)
+
+// groups run one at a time, because they count the waiting transactions of the whole cluster.
+var groups = []struct {
+	name string
+	run  func(*testing.T, *site)
+}{
+	{"levels", testLevels}, {"row locks", testRowLocks}, {"deadlocks", testDeadlocksOfSharedRowLocks},
+	{"data_locks", testDataLocks}, {"unique keys", testLocksByUniqueKey}, {"concurrency", testConcurrency},
+}
+
+func TestIsolation(t *testing.T) {
+	if *judge != "" {
+		db, err := sql.Open("mysql", *judge)
+		require.NoError(t, err)
+		defer db.Close()
+		db.SetMaxIdleConns(0)
+		testConcurrency(t, &site{servers: []*sql.DB{db}, collation: deployment.Recommended.Collation()})
+		return
+	}
+	suite := deployment.Suite{First: *firstSeed, Seeds: *seeds, Sufficient: 2, Exempt: map[optimization.ID]string{
+		optimization.WritePrepared: "the scripts change few rows",
+	}}
+	if testing.Short() {
+		suite.Seeds = 1
+	}
+	suite.Run(t, func(t *testing.T, c *deployment.Cluster, seed uint64) {
+		s := &site{seed: seed, collation: c.Collation()}
+		for _, server := range c.Servers {
+			s.servers = append(s.servers, server.DB)
+		}
+		s.resetDatabase(t)
+		for _, g := range groups {
+			t.Run(g.name, func(t *testing.T) { g.run(t, s) })
+		}
+	})
+}
+
+// site is the servers on which scripts run.
+type site struct {
+	servers   []*sql.DB
+	seed      uint64
+	collation string
+	created   *tables // those that exist with their original definitions
+}
+
+func (s *site) resetDatabase(t *testing.T) {
+	s.created = nil
+	for _, text := range []string{"DROP DATABASE IF EXISTS script", "CREATE DATABASE script COLLATE " + s.collation} {
+		_, err := s.servers[0].ExecContext(t.Context(), text)
+		require.NoError(t, err, text)
+	}
+}
+
+// connect opens the n-th session of a script. The server of the first depends on the seed and the script's name.
+func (s *site) connect(t *testing.T, n int) *sql.Conn {
+	first := s.seed + uint64(crc32.ChecksumIEEE([]byte(path.Base(t.Name()))))
+	conn, err := s.servers[(first+uint64(n))%uint64(len(s.servers))].Conn(t.Context())
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		_, err := conn.ExecContext(context.Background(), "ROLLBACK") // a disconnection may release the locks after the next script has begun
+		require.NoError(t, errors.Join(err, conn.Close()))
+	})
+	do(t, conn, "USE script", "SET NAMES utf8mb4 COLLATE "+s.collation)
+	return conn
+}
