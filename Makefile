@@ -50,7 +50,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories isolation privileges copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -139,8 +139,14 @@ contexts: build ## scripts and generated statements in every context and layout:
 		-first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
 
 histories: build ## generated schemas and concurrent sessions: make histories SEEDS=20, or SEED=7; JUDGE compares with MySQL
-	$(BINARY) $(GO) test -count 1 -timeout 24h -v ./tests/histories -args -steps 1000 -judge '$(JUDGE)' $(if $(NODES),-nodes) \
+	$(BINARY) $(GO) test -count 1 -timeout 24h -v ./tests/histories -args -steps 1000 -judge '$(JUDGE)' \
 		-first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
+
+isolation: build ## the isolation scripts on the clusters that the seeds choose: make isolation SEEDS=40, or SEED=7
+	$(BINARY) $(GO) test -count 1 -timeout 24h ./tests/isolation -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
+
+privileges: build ## recorded and random grants on the cluster that the seed chooses: make privileges SEED=9
+	$(BINARY) $(GO) test -count 1 -timeout 1h -v -run TestAccess ./tests/judge -args -seed $(or $(SEED),$(FIRST))
 
 copies: build ## random databases through replication, import and backup: make copies SEEDS=20, or SEED=7; MYSQL=127.0.0.1:3306 adds MySQL
 	$(BINARY) SCREE_TEST_MYSQL=$(MYSQL) $(GO) test -count 1 -timeout 24h -v -artifacts -outputdir $(CURDIR)/bin \

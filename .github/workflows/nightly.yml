@@ -17,8 +17,15 @@ jobs:
           - sim SEEDS=500 TESTS=.
           - sim-txn SEEDS=2000
           - differential SEEDS=50
-          - contexts SEEDS=14
+          - contexts SEEDS=8 # each eight seeds have another configuration; see tests/deployment
+          - contexts SEEDS=8 FIRST=9
+          - contexts SEEDS=8 FIRST=17
+          - contexts SEEDS=8 FIRST=25
           - histories SEEDS=300
+          - isolation SEEDS=40
+          - privileges SEED=10
+          - privileges SEED=17
+          - privileges SEED=25
           - copies SEEDS=20
           - explore
           - fuzz FUZZTIME=1m

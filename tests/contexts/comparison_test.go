@@ -47,7 +47,7 @@ func newComparison(t *testing.T) *comparison {
 	pattern, err := regexp.Compile(*onlyContexts)
 	require.NoError(t, err)
 	for i := range contexts {
-		if x := &contexts[i]; pattern.MatchString(x.name) && (*stores > 1 || !x.needsFollowers) {
+		if x := &contexts[i]; pattern.MatchString(x.name) {
 			c.selected, c.weighted, c.usage[x] = append(c.selected, x), append(c.weighted, x), &usage{}
 			if !x.costly {
 				c.weighted = append(c.weighted, slices.Repeat([]*sqlContext{x}, cheapWeight-1)...)
@@ -133,7 +133,7 @@ func (c *comparison) compare(s *session, of *subject, seed uint64, list ...*sqlC
 	if c.compared++; diff == "" {
 		return
 	}
-	if len(list) > 1 && !errors.Is(got.err, errUndo) && s.server.alive() {
+	if len(list) > 1 && !errors.Is(got.err, errUndo) && s.cluster.Alive() {
 		for _, x := range list {
 			if alone, got, diff := attempt(s, of, seed, x); diff != "" {
 				c.report(alone, x.name, got, diff)
@@ -152,7 +152,7 @@ func (c *comparison) report(t *trial, where string, got result, diff string) {
 		c.failed++
 	}
 	s := t.session
-	fatal := errors.Is(got.err, errUndo) || !s.server.alive()
+	fatal := errors.Is(got.err, errUndo) || !s.cluster.Alive()
 	if c.reported[where]++; c.reported[where] <= maxReports || fatal {
 		s.t.Errorf("[%s] %s: %s\n%s", where, t.Shape, diff, t)
 	}

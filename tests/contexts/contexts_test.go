@@ -23,8 +23,7 @@ type sqlContext struct {
 	// costly contexts commit changes or definitions, and are sampled less often.
 	costly bool
 	// generatedOnly contexts need a change, or find table references and literals by regular expressions.
-	generatedOnly  bool
-	needsFollowers bool
+	generatedOnly bool
 }
 
 // stage orders the contexts of a pair. Those of the stage rewriting nest in either order, and other stages admit one context.
@@ -75,7 +74,7 @@ var contexts = []sqlContext{
 	{name: "own writes", stage: reading, apply: ownWrites, share: 25, costly: true},
 	{name: "historical read", stage: reading, apply: historicalRead, share: 25, costly: true},
 
-	{name: "follower read", stage: routing, apply: setting("tidb_replica_read", "'follower'"), needsFollowers: true},
+	{name: "follower read", stage: routing, apply: setting("tidb_replica_read", "'follower'")},
 	{name: "plans of large tables", stage: routing, apply: setting("scree_disabled_optimizations", "'size_thresholds'")},
 
 	{name: "prepared", stage: sending, apply: prepared(1)},
@@ -237,7 +236,7 @@ func createSink() []string {
 	for i := range sinkColumns {
 		definition += fmt.Sprintf(", text_%d LONGTEXT, binary_%[1]d LONGBLOB", i)
 	}
-	return []string{"CREATE DATABASE sink", "CREATE TABLE sink.result (" + definition + ")"}
+	return []string{"CREATE DATABASE IF NOT EXISTS sink", "CREATE TABLE IF NOT EXISTS sink.result (" + definition + ")"}
 }
 
 func sinkColumn(i int, c column) string {

@@ -26,13 +26,17 @@ type flightClient struct {
 	token metadata.MD
 }
 
-func dialFlight(t *testing.T, s *server) *flightClient {
-	conn, err := flightsql.NewClient(s.flightAddr, nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
+func dialFlight(t *testing.T, addr string) *flightClient {
+	conn, err := flightsql.NewClient(addr, nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, conn.Close()) })
 	ctx, err := conn.Client.AuthenticateBasicToken(t.Context(), "root", "")
 	require.NoError(t, err)
 	token, _ := metadata.FromOutgoingContext(ctx)
+	t.Cleanup(func() { // a session outlives its connection
+		_, err := conn.CloseSession(context.WithoutCancel(ctx), &flight.CloseSessionRequest{})
+		require.NoError(t, err)
+	})
 	return &flightClient{conn, token}
 }
 

@@ -5,11 +5,14 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/tests/deployment"
 	"github.com/scree-db/scree/tests/sqlgen"
 	"github.com/scree-db/scree/tests/sqlgen/corner"
 	"github.com/scree-db/scree/tests/sqlgen/randomschema"
@@ -87,7 +90,7 @@ func chooseLayouts(seed uint64) (chosen []layout) {
 
 // runGenerated runs each statement on the tables as they are generated. It compares the result with that under the seed's layouts,
 // and there in contexts.
-func (c *comparison) runGenerated(t *testing.T, s *server, seed uint64, w workload) {
+func (c *comparison) runGenerated(t *testing.T, s *deployment.Cluster, seed uint64, w workload) {
 	r := rand.New(rand.NewPCG(seed, 3))
 	chosen := chooseLayouts(seed)
 	var names []string
@@ -98,7 +101,7 @@ func (c *comparison) runGenerated(t *testing.T, s *server, seed uint64, w worklo
 	for _, table := range w.tables {
 		physical[table.Name] = newPhysicalTable(table, r, chosen)
 	}
-	plain, arranged := w.open(t, s, "plain"), w.open(t, s, "arranged")
+	plain, arranged := w.open(t, s, seed, "plain"), w.open(t, s, seed+1, "arranged")
 	defer saveHistory(t, plain, arranged)
 	plain.mustExec(append(sqlgen.Load(w.tables), sqlgen.Analyze(w.tables))...)
 	for _, table := range w.tables {
@@ -112,7 +115,7 @@ func (c *comparison) runGenerated(t *testing.T, s *server, seed uint64, w worklo
 		}
 		of := &subject{Statement: statement, generated: true, perturb: func(r *rand.Rand) perturbation { return w.perturb(r, statement) }}
 		if of.want = newTrial(plain, of, 0).run(); of.want.err != nil {
-			require.True(t, w.mayFail && s.alive(), "%v\n%s", of.want.err, statement)
+			require.True(t, w.mayFail && s.Alive(), "%v\n%s", of.want.err, statement)
 			continue
 		}
 		of.warned = plain.warned()
@@ -129,10 +132,10 @@ func (c *comparison) runGenerated(t *testing.T, s *server, seed uint64, w worklo
 }
 
 // open connects to a new database that has the workload's objects other than its tables.
-func (w workload) open(t *testing.T, s *server, database string) *session {
-	c := s.connect(t)
-	c.mustExec("DROP DATABASE IF EXISTS "+database, "CREATE DATABASE "+database+" COLLATE utf8mb4_bin")
-	c.mustSet("USE "+database, "SET NAMES utf8mb4 COLLATE utf8mb4_bin", "SET time_zone = 'Europe/Berlin'")
+func (w workload) open(t *testing.T, s *deployment.Cluster, server uint64, database string) *session {
+	c := connect(t, s, server)
+	c.mustExec("DROP DATABASE IF EXISTS "+database, "CREATE DATABASE "+database+" COLLATE "+s.Collation())
+	c.mustSet("USE "+database, "SET NAMES utf8mb4 COLLATE "+s.Collation(), "SET time_zone = 'Europe/Berlin'")
 	c.mustSet(w.settings...)
 	c.mustExec(w.objects...)
 	return c
@@ -145,6 +148,9 @@ const columnarRows = 17
 func (t *physicalTable) load(s *session) {
 	s.mustExec(t.statements()...)
 	s.mustExec("CREATE VIEW view_of_" + t.Name + " AS SELECT * FROM " + t.Name)
+	if strings.Contains(t.Options, "PARTITION") {
+		t.splitPartitions(s)
+	}
 	if t.analyze {
 		s.mustExec("ANALYZE TABLE " + t.Name)
 	}
@@ -156,6 +162,14 @@ func (t *physicalTable) load(s *session) {
 					"WHERE table_schema = DATABASE() AND table_name = '"+t.Name+"' AND segment_bytes > 0")
 		}
 	}
+}
+
+// splitPartitions begins a region at the second partition, which SPLIT TABLE cannot do.
+func (t *physicalTable) splitPartitions(s *session) {
+	id, err := strconv.ParseInt(s.column("SELECT tidb_partition_id FROM information_schema.partitions " +
+		"WHERE table_schema = DATABASE() AND table_name = '" + t.Name + "' AND partition_ordinal_position = 2")[0], 10, 64)
+	require.NoError(s.t, err)
+	s.cluster.Ctl(s.t, "split", fmt.Sprintf("hex:%x", tablekey.AppendTablePrefix(nil, id)))
 }
 
 // physicalTables has the tables of a workload by name.

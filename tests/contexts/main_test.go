@@ -4,19 +4,20 @@
 // A context is a locking clause, a view, an isolation level, a protocol, and so on. A layout is a kind of key, index, partitioning
 // or history of a table. Each is a row of a table, in contexts_test.go and layouts_test.go. The queries of testdata/sql run in
 // contexts, and the statements of tests/sqlgen under layouts and there in contexts. The seed chooses the layouts, and samples
-// contexts and pairs of them.
+// contexts and pairs of them. It also chooses the cluster; see tests/deployment.
 //
 // A difference is another result, an error that the context's row does not list, or a statement that does not end. Its report has
 // the statements of the trial; with -artifacts, those that create the tables are kept in a file. The first of these commands runs
 // every script and every context. The second compares as many generated statements as it can.
 //
 //	go test ./tests/contexts -v -timeout 0 -args -all -seeds 14 -statements 100
-//	go test ./tests/contexts -v -timeout 0 -run Generated -args -stores 1 -first 1000 -seeds 100 -statements 150 -samples 8
+//	go test ./tests/contexts -v -timeout 0 -run ////generated -args -first 1000 -seeds 100 -statements 150 -samples 8
 package contexts
 
 import (
 	"flag"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -24,85 +25,72 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/tests/deployment"
 )
+
+// defaultSeeds has each layout at least once.
+const defaultSeeds, defaultStatements = 7, 24
 
 var (
 	firstSeed    = flag.Uint64("first", 1, "first seed")
-	seeds        = flag.Uint64("seeds", 7, "number of seeds; each has its own data and layouts")
-	statements   = flag.Int("statements", 24, "statements for each seed and generator")
+	seeds        = flag.Uint64("seeds", defaultSeeds, "number of seeds; each has its own data and layouts")
+	statements   = flag.Int("statements", defaultStatements, "statements for each seed and generator")
 	samples      = flag.Int("samples", 4, "sampled contexts or pairs for each statement")
 	everything   = flag.Bool("all", false, "run every script, and every context for each statement in addition to the samples")
-	stores       = flag.Int("stores", replicas, "stores of the server; one is faster, but has no followers")
 	onlyContexts = flag.String("contexts", "", "regular expression that selects contexts")
-	timeLimit    = flag.Duration("limit", 2*time.Minute, "time after which a statement counts as endless, and its server is killed")
+	timeLimit    = flag.Duration("limit", 2*time.Minute, "time after which a statement counts as endless, and its cluster is killed")
 )
 
 // Without -all, one script in scriptSample runs. The choice depends on its name, so a new script does not change the others.
 const scriptSample = 5
 
-// A server is replaced after seedsPerServer seeds, because the regions and versions of dropped tables slow it down.
-const seedsPerServer = 14
-
-func TestGeneratedStatements(t *testing.T) {
-	c := newComparison(t)
-	count := *seeds
+func TestContexts(t *testing.T) {
+	suite := deployment.Suite{First: *firstSeed, Seeds: *seeds, Sufficient: defaultSeeds, Exempt: map[optimization.ID]string{
+		optimization.OnePhaseValidation: "the transactions of trials are rolled back",
+		optimization.NativeLock:         "few trials lock a single row by its key, and under few layouts",
+	}}
+	if *onlyContexts != "" || *statements < defaultStatements {
+		suite.Sufficient = math.MaxInt
+	}
 	if testing.Short() {
-		count = 1
+		suite.Seeds = 1
 	}
-	var parts []part
-	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
-		for _, g := range generators {
-			run := func(t *testing.T, s *server) { c.runGenerated(t, s, seed, g.workload(seed)) }
-			parts = append(parts, part{fmt.Sprint(g.name, ",seed=", seed), run})
+	generated, scripted := newComparison(t), newComparison(t)
+	suite.Run(t, func(t *testing.T, c *deployment.Cluster, seed uint64) {
+		connect(t, c, seed).mustExec(createSink()...)
+		run := func(name string, part func(*testing.T)) {
+			if c.Alive() {
+				t.Run(name, part)
+			}
 		}
-	}
-	runParts(t, parts, len(generators)*seedsPerServer)
-	c.summarize(t)
+		for _, g := range generators {
+			run("generated,"+g.name, func(t *testing.T) { generated.runGenerated(t, c, seed, g.workload(seed)) })
+		}
+		for _, path := range scriptsOf(t, seed) {
+			run(filepath.Base(path), func(t *testing.T) { scripted.runScript(t, c, seed, path) })
+		}
+	})
+	generated.summarize(t)
+	scripted.summarize(t)
 }
 
-func TestScriptQueries(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
-	c := newComparison(t)
+// scriptsOf returns a seed's share of the scripts. With -short there are none.
+func scriptsOf(t *testing.T, seed uint64) (share []string) {
 	paths, err := filepath.Glob("../../testdata/sql/*.sql")
 	require.NoError(t, err)
 	require.NotEmpty(t, paths)
-	var parts []part
 	for _, path := range paths {
-		if *everything || (nameHash(path)+*firstSeed)%scriptSample == 0 {
-			parts = append(parts, part{filepath.Base(path), func(t *testing.T, s *server) { c.runScript(t, s, *firstSeed, path) }})
+		sampled := *everything || (nameHash(path)+*firstSeed)%scriptSample == 0
+		if sampled && nameHash(path)/scriptSample%*seeds == seed-*firstSeed && !testing.Short() {
+			share = append(share, path)
 		}
 	}
-	runParts(t, parts, len(parts))
-	c.summarize(t)
+	return share
 }
 
-// part is a subtest that needs a server.
-type part struct {
-	name string
-	run  func(*testing.T, *server)
-}
-
-// runParts runs up to perServer parts on one server, and starts another if that has ended.
-func runParts(t *testing.T, parts []part, perServer int) {
-	var s *server
-	used := 0
-	for _, p := range parts {
-		t.Run(p.name, func(sub *testing.T) {
-			if s == nil || !s.alive() || used == perServer {
-				if s != nil {
-					s.stop(sub)
-				}
-				s, used = startServer(t, sub), 0
-			}
-			used++
-			p.run(sub, s)
-		})
-	}
-}
-
-// saveHistory keeps the statements that have prepared the sessions of a failed test, and the output of a server that has ended.
+// saveHistory keeps the statements that have prepared the sessions of a failed test, and the output of a cluster that has ended.
 func saveHistory(t *testing.T, sessions ...*session) {
 	if !t.Failed() {
 		return
@@ -112,8 +100,9 @@ func saveHistory(t *testing.T, sessions ...*session) {
 		text.WriteString(strings.Join(s.history, ";\n") + ";\n")
 	}
 	require.NoError(t, os.WriteFile(filepath.Join(t.ArtifactDir(), "setup.sql"), []byte(text.String()), 0o644))
-	if s := sessions[0].server; !s.alive() {
-		t.Logf("the server has ended: %.3000s", s.process.Stderr())
-		require.NoError(t, os.WriteFile(filepath.Join(t.ArtifactDir(), "stderr.txt"), []byte(s.process.Stderr()), 0o644))
+	if c := sessions[0].cluster; !c.Alive() {
+		for i, s := range c.Servers {
+			require.NoError(t, os.WriteFile(filepath.Join(t.ArtifactDir(), fmt.Sprintf("stderr-%d.txt", i)), []byte(s.Stderr()), 0o644))
+		}
 	}
 }

@@ -13,7 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/deployment"
 	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/sqlscript"
 )
 
 func words(alternatives string) *regexp.Regexp {
@@ -64,11 +66,7 @@ func scriptStatements(t *testing.T, path string) (list []string) {
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	for _, block := range scriptBlock.FindAllStringSubmatch(string(text), -1) {
-		for statement := range strings.SplitSeq(block[1], ";\n") {
-			if statement = strings.TrimSpace(statement); statement != "" {
-				list = append(list, statement)
-			}
-		}
+		list = append(list, sqlscript.Statements(block[1])...)
 	}
 	return list
 }
@@ -79,17 +77,17 @@ func nameHash(path string) uint64 { return uint64(crc32.ChecksumIEEE([]byte(file
 
 // runScript runs a script, and compares each query that succeeds outside a transaction with itself in contexts. Whether the plain
 // results are right is the subject of tests/sql.
-func (c *comparison) runScript(t *testing.T, server *server, seed uint64, path string) {
+func (c *comparison) runScript(t *testing.T, cluster *deployment.Cluster, seed uint64, path string) {
 	r := rand.New(rand.NewPCG(seed, nameHash(path)))
-	s := server.connect(t)
+	s := connect(t, cluster, seed+nameHash(path))
 	defer saveHistory(t, s)
-	s.mustExec("DROP DATABASE IF EXISTS script", "CREATE DATABASE script COLLATE utf8mb4_bin")
-	s.mustSet("USE script", "SET NAMES utf8mb4 COLLATE utf8mb4_bin", "SET time_zone = '+00:00'",
+	s.mustExec("DROP DATABASE IF EXISTS script", "CREATE DATABASE script COLLATE "+cluster.Collation())
+	s.mustSet("USE script", "SET NAMES utf8mb4 COLLATE "+cluster.Collation(), "SET time_zone = '+00:00'",
 		"SET sql_mode = 'ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO'")
 	var bound []*regexp.Regexp
 	inTransaction := false
 	for _, text := range scriptStatements(t, path) {
-		require.True(t, server.alive(), "before %s", text)
+		require.True(t, cluster.Alive(), "before %s", text)
 		if name := sessionBound.FindStringSubmatch(text); name != nil {
 			bound = append(bound, words(name[1]))
 		}
@@ -115,6 +113,9 @@ func (s *session) replay(text string) {
 		return
 	}
 	s.history = append(s.history, text)
+	if split := sqlscript.SplitAfter(text); split != "" {
+		s.mustExec(split)
+	}
 	if isSetting.MatchString(text) {
 		if err := s.exec(s.flight, text).err; err != nil {
 			s.flightDiffers = true

@@ -36,6 +36,7 @@ func (g *generator) createSchema() {
 		g.attempt(g.createRoutine)
 	}
 	for _, t := range g.tables {
+		g.attempt(func() { g.send(step{session: auditor, kind: maintenance, feature: splitTable, sql: g.split(t)}) })
 		g.attempt(func() { g.populate(t) })
 	}
 	for range g.between(0, 6) {
@@ -199,12 +200,16 @@ var maintenanceStatements = []feature[func(*generator) string]{
 	{"REFRESH", 4, func(g *generator) string {
 		return "REFRESH MATERIALIZED VIEW " + pick(g, filter(g.views, func(v *relation) bool { return v.materialized })).name
 	}},
-	{"SPLIT TABLE", 1, func(g *generator) string {
-		t := g.table()
-		g.require(t.clustered && len(t.key) == 1 && t.partitioning == nil)
-		return fmt.Sprintf("SPLIT TABLE %s BY (%d)", t.name, g.between(2, 11))
-	}},
+	{splitTable, 1, func(g *generator) string { return g.split(g.table()) }},
 	{"ANALYZE", 2, func(g *generator) string { return "ANALYZE TABLE " + g.table().name }},
+}
+
+const splitTable = "SPLIT TABLE"
+
+// split divides a table at a value of id, or of its hidden row ID.
+func (g *generator) split(t *relation) string {
+	g.require(t.partitioning == nil && (!t.clustered || t.key[0].name == "id"))
+	return fmt.Sprintf("SPLIT TABLE %s BY (%d)", t.name, g.between(2, 11))
 }
 
 func (g *generator) maintain() {

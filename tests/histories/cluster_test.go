@@ -6,66 +6,42 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"sync/atomic"
 	"testing"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/deployment"
 	"github.com/scree-db/scree/tests/launch"
-	"github.com/scree-db/scree/tests/ports"
 )
 
-// cluster is the servers that all histories share.
+// cluster is the servers of a history.
 type cluster struct {
-	gateways     [2]*sql.DB
-	judge        *sql.DB // nil without -judge
-	databases    atomic.Int64
-	unresponsive atomic.Bool // a statement got no answer, so the servers are of no further use
+	gateways     []*sql.DB // of the sessions, and of the auditor
+	judge        *sql.DB   // nil without -judge
+	collation    string
+	unresponsive *atomic.Bool // a statement of some history got no answer, so the servers are of no further use
 }
 
-func startCluster(t *testing.T) *cluster {
-	offset := ports.Offset(t)
-	start := func(role string, offset int, flags ...string) *launch.Process {
-		flags = append([]string{role, "--data-dir", t.TempDir(), "--port-offset", strconv.Itoa(offset)}, flags...)
-		p, err := launch.Start(launch.Command(launch.Scree(t), flags...))
-		require.NoError(t, err)
-		t.Cleanup(func() {
-			select {
-			case <-p.Exited():
-				t.Errorf("the %s has ended: %s", role, p.Report())
-			default:
-				require.NoError(t, p.Kill())
-			}
-		})
-		return p
+// databases numbers the databases of all histories.
+var databases atomic.Int64
+
+func connectCluster(t *testing.T, servers *deployment.Cluster, seed uint64, unresponsive *atomic.Bool) *cluster {
+	c := &cluster{collation: servers.Collation(), unresponsive: unresponsive}
+	for session := range uint64(auditor + 1) {
+		c.gateways = append(c.gateways, c.open(t, servers.Server(seed+session).DSN()))
 	}
-	ready := func(p *launch.Process) launch.Endpoints {
-		endpoints, err := p.Ready()
-		require.NoError(t, err)
-		return endpoints
-	}
-	var first, second launch.Endpoints
-	if *onNodes {
-		join := fmt.Sprintf("--join=127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d", 2379+offset, 2381+offset, 2383+offset)
-		nodes := []*launch.Process{start("node", offset, join), start("node", offset+2, join), start("node", offset+4, join)}
-		first, second = ready(nodes[1]), ready(nodes[2]) // the founder leads at first
-	} else {
-		first = ready(start("playground", offset))
-		second = ready(start("gateway", offset+1, "--pd", first.PD))
-	}
-	c := &cluster{gateways: [2]*sql.DB{open(t, "root@tcp("+first.MySQL+")/"), open(t, "root@tcp("+second.MySQL+")/")}}
 	if *judgeDSN != "" {
-		c.judge = open(t, *judgeDSN)
+		c.judge = c.open(t, *judgeDSN)
 	}
 	return c
 }
 
-func open(t *testing.T, dsn string) *sql.DB {
+func (c *cluster) open(t *testing.T, dsn string) *sql.DB {
 	config, err := mysql.ParseDSN(dsn)
 	require.NoError(t, err)
-	config.MultiStatements, config.ReadTimeout, config.Collation = true, launch.Patience, "utf8mb4_bin"
+	config.MultiStatements, config.ReadTimeout, config.Collation = true, launch.Patience, c.collation
 	connector, err := mysql.NewConnector(config)
 	require.NoError(t, err)
 	db := sql.OpenDB(connector)
@@ -80,10 +56,10 @@ type database struct {
 	connections []*connection
 }
 
-// newSubject creates the database under test. Its sessions alternate between the gateways. One of them takes the code paths of
+// newSubject creates the database under test. Its sessions are on different servers. One of them takes the code paths of
 // large tables and transactions.
 func (c *cluster) newSubject() (*database, error) {
-	d, err := c.newDatabase("", c.gateways[:]...)
+	d, err := c.newDatabase("", c.gateways...)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +78,7 @@ func (c *cluster) newReference() (*database, error) {
 }
 
 func (c *cluster) newDatabase(settings string, servers ...*sql.DB) (*database, error) {
-	d := &database{name: fmt.Sprintf("histories_%d_%d", os.Getpid(), c.databases.Add(1))}
+	d := &database{name: fmt.Sprintf("histories_%d_%d", os.Getpid(), databases.Add(1))}
 	for session := range auditor + 1 {
 		conn, err := servers[session%len(servers)].Conn(context.Background())
 		if err != nil {
@@ -113,7 +89,7 @@ func (c *cluster) newDatabase(settings string, servers ...*sql.DB) (*database, e
 		setup := "USE " + d.name + "; SET time_zone = '+00:00', timestamp = 1782907200, " +
 			"innodb_lock_wait_timeout = 20, lock_wait_timeout = 60" + settings
 		if session == 0 {
-			setup = "CREATE DATABASE " + d.name + " COLLATE utf8mb4_bin; " + setup
+			setup = "CREATE DATABASE " + d.name + " COLLATE " + c.collation + "; " + setup
 		}
 		if _, err := conn.ExecContext(context.Background(), setup); err != nil {
 			return nil, errors.Join(err, d.disconnect())

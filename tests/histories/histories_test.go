@@ -1,5 +1,5 @@
 // Package histories runs generated histories: a seeded schema that mixes features, and then the interleaved changes, queries,
-// transactions and DDL of three sessions on two gateways.
+// transactions and DDL of three sessions on different nodes. The seed also chooses the cluster; see tests/deployment.
 //
 // Every statement also runs on a reference, and must have the same outcome, affected rows and effect on the tables. The reference
 // is the MySQL server of -judge. Without that flag it is a second database of the same cluster, with one gateway, plain views and
@@ -22,19 +22,23 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/deployment"
 )
+
+const defaultSeeds, defaultSteps = 8, 400
 
 var (
 	firstSeed  = flag.Uint64("first", 1, "first seed")
-	seeds      = flag.Uint64("seeds", 8, "number of seeds; each has its own schema")
-	steps      = flag.Int("steps", 400, "generated statements per seed")
+	seeds      = flag.Uint64("seeds", defaultSeeds, "number of seeds; each has its own schema")
+	steps      = flag.Int("steps", defaultSteps, "generated statements per seed")
 	judgeDSN   = flag.String("judge", "", "DSN of the MySQL server that is the reference; empty compares with a simpler configuration")
 	without    = flag.String("without", "", "regular expression for the names of features to leave out")
-	onNodes    = flag.Bool("nodes", false, "run on three nodes instead of one process and a second gateway")
 	shrinkTime = flag.Duration("shrink", time.Minute, "how long each failure is shrunk at most")
 )
 
@@ -48,18 +52,16 @@ func TestHistories(t *testing.T) {
 		excluded, err = regexp.Compile(*without)
 		require.NoError(t, err)
 	}
-	count := *seeds
+	suite := deployment.Suite{First: *firstSeed, Seeds: *seeds, Sufficient: defaultSeeds * defaultSteps / max(1, min(*steps, defaultSteps))}
 	if testing.Short() {
-		count = 1
+		suite.Seeds = 1
 	}
-	c, sum := startCluster(t), &totals{avoided: map[string]int{}}
-	t.Cleanup(func() { t.Log(sum) })
-	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			t.Parallel()
-			runHistory(t, c, seed, excluded, sum)
-		})
-	}
+	sum, unresponsive := &totals{avoided: map[string]int{}}, new(atomic.Bool)
+	suite.Run(t, func(t *testing.T, c *deployment.Cluster, seed uint64) {
+		t.Parallel()
+		runHistory(t, connectCluster(t, c, seed, unresponsive), seed, excluded, sum)
+	})
+	t.Log(sum)
 }
 
 func runHistory(t *testing.T, c *cluster, seed uint64, excluded *regexp.Regexp, sum *totals) {

@@ -75,7 +75,7 @@ func (s step) referenceSQL() string {
 	return text
 }
 
-// format prints steps as a script. Even sessions use the first gateway, and odd ones the second.
+// format prints steps as a script. Consecutive sessions use consecutive servers.
 func format(script []step) string {
 	var b strings.Builder
 	session := 0

@@ -18,28 +18,31 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/sqlgen"
-	"github.com/scree-db/scree/tests/testcluster"
 )
 
-var grantRounds = flag.Int("grants", 8, "how many sets of grants TestRandomGrants tries, each with 150 statements")
+var grantRounds = flag.Int("grants", 8, "how many sets of grants testRandomGrants tries, each with 150 statements")
 
-// TestRandomGrants runs generated statements as an account with random grants, and shows that:
+// testRandomGrants runs generated statements as an account with random grants, and shows that:
 //
 //   - No result, error text or warning depends on what the account may not read. Each statement also runs in a twin database, which
 //     differs in all of that.
 //   - Nothing changes that the account may not write.
 //   - With -judge, a statement is refused if and only if the oracle refuses it.
-func TestRandomGrants(t *testing.T) {
+func testRandomGrants(t *testing.T, ours gateways) {
 	mysql.RegisterReaderHandler("id", func() io.Reader { return strings.NewReader("999\n") })
-	dsn := *oursDSN
-	if dsn == "" {
-		dsn = testcluster.Start(t, testcluster.Options{}).DSN("")
-	}
 	g := sqlgen.New(*seed)
 	c := &grantComparison{t: t, tables: g.Tables(), counts: map[string]int{}}
-	c.ours, c.twin = newGrantSite(t, dsn, "priv_one", c.tables), newGrantSite(t, dsn, "priv_two", c.tables)
+	collation := outcome(t, open(t, "root", ours[0]).conn, "SELECT @@collation_server")
+	c.ours, c.twin = newGrantSite(t, ours, "priv_one", collation, c.tables), newGrantSite(t, ours, "priv_two", collation, c.tables)
+	for _, table := range c.tables {
+		if table.Options == "" { // it has no partitions
+			split := fmt.Sprintf("SPLIT TABLE %s BY (%d)", table.Name, len(table.Rows)/2)
+			c.ours.run(split)
+			c.twin.run(split)
+		}
+	}
 	if *judgeDSN != "" {
-		c.oracle = newGrantSite(t, *judgeDSN, "priv_one", c.tables)
+		c.oracle = newGrantSite(t, gateways{*judgeDSN}, "priv_one", collation, c.tables)
 	}
 	for range *grantRounds {
 		c.regrant(g)
@@ -63,7 +66,7 @@ func TestRandomGrants(t *testing.T) {
 	require.Positive(t, c.counts["allowed changes"])
 }
 
-// grantComparison is the state of TestRandomGrants.
+// grantComparison is the state of testRandomGrants.
 type grantComparison struct {
 	t                  *testing.T
 	tables             []sqlgen.Table
@@ -162,18 +165,20 @@ func (c *grantComparison) checkWrites(text string) {
 
 // grantSite is a database with the generated tables, and an account of the same name.
 type grantSite struct {
-	t          *testing.T
-	dsn, name  string
-	root, user *server
-	granted    string // the account's privileges on the tables, for messages
+	t               *testing.T
+	at              gateways
+	name, collation string
+	logins          int
+	root, user      *server
+	granted         string // the account's privileges on the tables, for messages
 }
 
 // newGrantSite creates a site. Each table has two views: vt1 for namingForms, and whole_t1, through which the test reads the table
 // in the account's transaction.
-func newGrantSite(t *testing.T, dsn, name string, tables []sqlgen.Table) *grantSite {
-	s := &grantSite{t: t, dsn: dsn, name: name, root: open(t, "root", dsn)}
-	s.run("DROP DATABASE IF EXISTS "+name, "CREATE DATABASE "+name+" COLLATE utf8mb4_bin", "USE "+name,
-		"SET NAMES utf8mb4 COLLATE utf8mb4_bin", "DROP USER IF EXISTS "+name, "CREATE USER "+name)
+func newGrantSite(t *testing.T, at gateways, name, collation string, tables []sqlgen.Table) *grantSite {
+	s := &grantSite{t: t, at: at, collation: collation, name: name, root: open(t, "root", at[0])}
+	s.run("DROP DATABASE IF EXISTS "+name, "CREATE DATABASE "+name+" COLLATE "+collation, "USE "+name,
+		"SET NAMES utf8mb4 COLLATE "+collation, "DROP USER IF EXISTS "+name, "CREATE USER "+name)
 	t.Cleanup(func() {
 		require.NoError(t, s.root.exec(context.Background(), "DROP USER "+name, "DROP DATABASE "+name))
 	})
@@ -202,9 +207,9 @@ func (s *grantSite) grant(tables []sqlgen.Table, grants []tableGrants) {
 			s.granted += table.Name + ": " + list + "\n"
 		}
 	}
-	cfg, err := mysql.ParseDSN(s.dsn)
-	require.NoError(s.t, err)
-	cfg.User, cfg.Passwd, cfg.DBName, cfg.Collation = s.name, "", s.name, "utf8mb4_bin"
+	s.logins++
+	cfg := s.at.login(s.t, s.logins, s.name, s.name)
+	cfg.Collation = s.collation
 	if s.user != nil {
 		_ = s.user.conn.Raw(func(any) error { return driver.ErrBadConn }) // closes the connection instead of pooling it
 	}

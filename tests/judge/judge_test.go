@@ -71,6 +71,7 @@ func open(t *testing.T, name, dsn string) *server {
 	t.Cleanup(func() { db.Close() })
 	conn, err := db.Conn(context.Background())
 	require.NoError(t, err)
+	t.Cleanup(func() { conn.Close() })
 	return &server{name, conn}
 }
 

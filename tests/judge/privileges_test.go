@@ -16,8 +16,6 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
-
-	"github.com/scree-db/scree/tests/testcluster"
 )
 
 // The privilege test runs statements as an account with various grants, and compares the access-denied errors with those recorded
@@ -158,25 +156,22 @@ func privilegeGrants(seed uint64) []string {
 }
 
 // tryPrivileges runs all statements with each of the grants.
-func tryPrivileges(t *testing.T, dsn string, seed uint64) []privilegeVerdict {
+func tryPrivileges(t *testing.T, at gateways, seed uint64) []privilegeVerdict {
 	ctx := context.Background()
-	root := open(t, "root", dsn)
+	root := open(t, "root", at[0])
 	require.NoError(t, root.exec(ctx, privilegeSetup...))
-	cfg, err := mysql.ParseDSN(dsn)
-	require.NoError(t, err)
-	cfg.User, cfg.Passwd, cfg.DBName = "priv_u", "", ""
 	all := make([]privilegeVerdict, len(privilegeStatements))
 	for i, text := range privilegeStatements {
 		all[i] = privilegeVerdict{text, make(map[uint16][]string)}
 	}
-	for _, grant := range privilegeGrants(seed) {
+	for n, grant := range privilegeGrants(seed) {
 		on, option, _ := strings.Cut(grant, " WITH ")
 		if option != "" {
 			option = " WITH " + option
 		}
 		require.NoError(t, root.exec(ctx, "REVOKE ALL PRIVILEGES, GRANT OPTION FROM priv_u", "GRANT "+on+" TO priv_u"+option,
 			"GRANT INSERT ON priv_d.t TO priv_v", "CREATE TABLE IF NOT EXISTS priv_d.t2 (a INT PRIMARY KEY, c INT)"))
-		conn := open(t, "user", cfg.FormatDSN())
+		conn := open(t, "user", at.login(t, n, "priv_u", "").FormatDSN())
 		for i, text := range privilegeStatements {
 			code := accessDeniedCode(ctx, t, conn.conn, text)
 			all[i].Grants[code] = append(all[i].Grants[code], grant)
@@ -206,22 +201,18 @@ func accessDeniedCode(ctx context.Context, t *testing.T, conn *sql.Conn, text st
 // grantsSeed is the seed of the grants in privilegesFile.
 const grantsSeed = 1
 
-// TestPrivileges compares Scree's privilege checks with MySQL's.
-func TestPrivileges(t *testing.T) {
+// testPrivileges compares Scree's privilege checks with MySQL's.
+func testPrivileges(t *testing.T, ours gateways) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
 	if *record {
 		require.NotEmpty(t, *judgeDSN, "-record needs -judge")
-		writeVerdicts(t, tryPrivileges(t, *judgeDSN, grantsSeed))
+		writeVerdicts(t, tryPrivileges(t, gateways{*judgeDSN}, grantsSeed))
 	}
-	dsn := *oursDSN
-	if dsn == "" {
-		dsn = testcluster.Start(t, testcluster.Options{}).DSN("")
-	}
-	compareVerdicts(t, readVerdicts(t), tryPrivileges(t, dsn, grantsSeed), privilegeDifferences)
+	compareVerdicts(t, readVerdicts(t), tryPrivileges(t, ours, grantsSeed), privilegeDifferences)
 	if *judgeDSN != "" && !*record { // other grants
-		compareVerdicts(t, tryPrivileges(t, *judgeDSN, *seed), tryPrivileges(t, dsn, *seed), privilegeDifferences)
+		compareVerdicts(t, tryPrivileges(t, gateways{*judgeDSN}, *seed), tryPrivileges(t, ours, *seed), privilegeDifferences)
 	}
 }
 

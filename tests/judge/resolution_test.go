@@ -13,8 +13,6 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/scree-db/scree/tests/testcluster"
 )
 
 // resolutionFile has statements whose names are easy to resolve wrongly, with the oracle's answers. Its lines are:
@@ -26,33 +24,26 @@ import (
 // A line that begins with "scree" has syntax or an answer that the oracle lacks, and is not sent to it.
 const resolutionFile = "testdata/resolution.txt"
 
-// TestResolution shows that privileges are checked on the tables and columns that a statement really uses.
-func TestResolution(t *testing.T) {
+// testResolution shows that privileges are checked on the tables and columns that a statement really uses.
+func testResolution(t *testing.T, ours gateways) {
 	text, err := os.ReadFile(resolutionFile)
 	require.NoError(t, err)
 	want := strings.Split(string(text), "\n")
 	if *record {
 		require.NotEmpty(t, *judgeDSN, "-record needs -judge")
-		want = runResolution(t, *judgeDSN, want, false)
+		want = runResolution(t, gateways{*judgeDSN}, want, false)
 		require.NoError(t, os.WriteFile(resolutionFile, []byte(strings.Join(want, "\n")), 0o644))
 	}
-	dsn := *oursDSN
-	if dsn == "" {
-		dsn = testcluster.Start(t, testcluster.Options{}).DSN("")
-	}
-	for i, got := range runResolution(t, dsn, want, true) {
+	for i, got := range runResolution(t, ours, want, true) {
 		assert.Equal(t, want[i], got, "line %d", i+1)
 	}
 }
 
 // runResolution returns the lines of a script with the answers of a server.
-func runResolution(t *testing.T, dsn string, lines []string, scree bool) (out []string) {
+func runResolution(t *testing.T, at gateways, lines []string, scree bool) (out []string) {
 	mysql.RegisterReaderHandler("row", func() io.Reader { return strings.NewReader("7\n") })
-	cfg, err := mysql.ParseDSN(dsn)
-	require.NoError(t, err)
-	cfg.User, cfg.Passwd, cfg.DBName = "priv_user", "", "priv_r"
-	servers := map[string]*server{"root": open(t, "root", dsn)}
-	for _, line := range lines {
+	servers := map[string]*server{"root": open(t, "root", at[0])}
+	for n, line := range lines {
 		statement, _, _ := strings.Cut(line, " => ")
 		who, text, _ := strings.Cut(statement, ": ")
 		who, ours := strings.CutPrefix(who, "scree ")
@@ -63,7 +54,7 @@ func runResolution(t *testing.T, dsn string, lines []string, scree bool) (out []
 			for grant := range strings.SplitSeq(text, "; ") {
 				require.NoError(t, servers["root"].exec(t.Context(), "GRANT "+grant+" TO priv_user"))
 			}
-			servers["user"] = open(t, "user", cfg.FormatDSN())
+			servers["user"] = open(t, "user", at.login(t, n, "priv_user", "priv_r").FormatDSN())
 		default:
 			line = strings.TrimSuffix(statement+" => "+outcome(t, servers[who].conn, text), " => ")
 		}
