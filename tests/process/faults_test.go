@@ -14,6 +14,9 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/leaks"
 )
 
 // faultCluster is a placement driver, three stores and a gateway, each a process of its own, behind relays.
@@ -51,6 +54,10 @@ func startFaultCluster(t *testing.T) *faultCluster {
 	c.gateway = startRole(t, "gateway", filepath.Join(dir, "gateway"), "--pd", c.pd.pd, "--port-offset", offset)
 	awaitReplicas(t, c.pd)
 	return c
+}
+
+func (c *faultCluster) processes() []*launch.Process {
+	return append(launched(c.pd, c.gateway), launched(c.stores...)...)
 }
 
 // A fault holds for as long as it takes every writer to get a write through, and is then mended. Without mend it was left out.
@@ -98,6 +105,7 @@ var faults = []struct {
 func TestFaults(t *testing.T) {
 	parallel(t, heavy, 30)
 	c := startFaultCluster(t)
+	level := leaks.Measure(t, c.processes()...)
 	db := c.gateway.open(t)
 	load := startWriters(t, c, db)
 	for _, f := range faults {
@@ -116,12 +124,15 @@ func TestFaults(t *testing.T) {
 	}
 	load.stop()
 	load.check(t, db)
+	require.NoError(t, db.Close())
+	level.Check(t, c.processes()...)
 }
 
 // TestRollingRestart stops and starts one store after the other while clients write and read. No statement fails.
 func TestRollingRestart(t *testing.T) {
 	parallel(t, heavy, 15)
 	c := startFaultCluster(t)
+	level := leaks.Measure(t, c.processes()...)
 	db := c.gateway.open(t)
 	load := startWriters(t, c, db)
 	reading, stopReading := context.WithCancel(t.Context())
@@ -149,6 +160,8 @@ func TestRollingRestart(t *testing.T) {
 		require.NoError(t, <-read)
 	}
 	load.check(t, db)
+	require.NoError(t, db.Close())
+	level.Check(t, c.processes()...)
 }
 
 // readAgain runs a query until ctx ends, which is no error, or it fails.
@@ -201,6 +214,11 @@ func startWriters(t *testing.T, c *faultCluster, db *sql.DB) *writeLoad {
 	mustExec(t, db, "CREATE TABLE w (id BIGINT PRIMARY KEY, v INT)",
 		fmt.Sprintf("SPLIT TABLE w BETWEEN (0) AND (%d) REGIONS %d", writers*writerSpan, writers))
 	awaitReplicas(t, c.pd)
+	return startWriteLoad(t, func(_, id int) error { return execOnce(db, "INSERT INTO w VALUES (?, 1)", id) })
+}
+
+// startWriteLoad starts the writers of a table w.
+func startWriteLoad(t *testing.T, insert func(writer, id int) error) *writeLoad {
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &writeLoad{cancel: cancel}
 	l.progress = sync.NewCond(&l.mu)
@@ -209,7 +227,7 @@ func startWriters(t *testing.T, c *faultCluster, db *sql.DB) *writeLoad {
 		l.done.Go(func() {
 			for n, pace := 0, time.Tick(loadInterval); ctx.Err() == nil; n++ {
 				<-pace
-				l.record(w, insertRow(db, w*writerSpan+n))
+				l.record(w, insert(w, w*writerSpan+n))
 			}
 		})
 	}
@@ -217,13 +235,13 @@ func startWriters(t *testing.T, c *faultCluster, db *sql.DB) *writeLoad {
 	return l
 }
 
-// insertRow writes over a connection of its own, as the pool would send the statement again if the connection breaks.
-func insertRow(db *sql.DB, id int) error {
+// execOnce writes over a connection of its own, as the pool would send the statement again if the connection breaks.
+func execOnce(db *sql.DB, statement string, args ...any) error {
 	conn, err := db.Conn(context.Background())
 	if err != nil {
 		return err
 	}
-	_, err = conn.ExecContext(context.Background(), "INSERT INTO w VALUES (?, 1)", id)
+	_, err = conn.ExecContext(context.Background(), statement, args...)
 	return errors.Join(err, conn.Close())
 }
 
@@ -245,6 +263,12 @@ func (l *writeLoad) record(writer int, err error) {
 // awaitAll waits until every writer has got a statement through that it began after the call.
 func (l *writeLoad) awaitAll(t *testing.T) {
 	t.Helper()
+	l.await(t, func(int) bool { return true })
+}
+
+// await is awaitAll for the selected writers.
+func (l *writeLoad) await(t *testing.T, selected func(writer int) bool) {
+	t.Helper()
 	timeout := time.AfterFunc(patience, func() { l.mu.Lock(); defer l.mu.Unlock(); l.progress.Broadcast() })
 	defer timeout.Stop()
 	deadline := time.Now().Add(patience)
@@ -252,7 +276,7 @@ func (l *writeLoad) awaitAll(t *testing.T) {
 	defer l.mu.Unlock()
 	for w := range l.writers {
 		begun := len(l.writers[w].outcomes) + 1 // one is under way
-		for !l.acknowledgedSince(w, begun) {
+		for selected(w) && !l.acknowledgedSince(w, begun) {
 			require.True(t, time.Now().Before(deadline), "writer %d is held up: %v", w, first(l.failures))
 			l.progress.Wait()
 		}

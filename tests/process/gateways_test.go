@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/leaks"
 )
 
 // gatewayPair is a cluster with two gateways.
@@ -85,4 +87,32 @@ func TestGateways(t *testing.T) {
 	}
 	pair.start(t)
 	require.Equal(t, int64(4321), askInt(t, connect(t, pair.first), "SELECT @@wait_timeout"))
+}
+
+// A gateway closes the connections over which it asks another one for the holder of a lock, or for the rows of a CLUSTER_ table.
+func TestGatewaysCloseConnections(t *testing.T) {
+	parallel(t, light, 4)
+	pair := startPair(t)
+	all := launched(pair.pd, pair.store, pair.first, pair.second)
+	level := leaks.Measure(t, all...)
+	first, second := pair.first.open(t), pair.second.open(t)
+	first.SetMaxIdleConns(0)
+	second.SetMaxIdleConns(0)
+	mustExec(t, first, "CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 0)")
+
+	holder, err := second.Begin()
+	require.NoError(t, err)
+	var id int64
+	require.NoError(t, holder.QueryRow("SELECT CONNECTION_ID() FROM t WHERE id = 1 FOR UPDATE").Scan(&id))
+	updated := make(chan error, 1)
+	go func() { updated <- execOnce(first, "UPDATE t SET v = 1 WHERE id = 1") }()
+	watcher, err := first.Conn(t.Context())
+	require.NoError(t, err)
+	const blocked = "SELECT COUNT(*) FROM performance_schema.session_waits WHERE blocker_conn_id = ?"
+	require.Eventually(t, func() bool { return askInt(t, watcher, blocked, id) == 1 }, patience, loadInterval)
+	require.EqualValues(t, 1, askInt(t, watcher, "SELECT COUNT(*) FROM information_schema.cluster_processlist WHERE id = ?", id))
+	require.NoError(t, holder.Commit())
+	require.NoError(t, <-updated)
+	require.NoError(t, watcher.Close())
+	level.Check(t, all...)
 }

@@ -2,12 +2,16 @@ package process
 
 import (
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/leaks"
 )
 
 // TestPlacementDriversFail kills, suspends and stops the leader of three placement drivers while clients write to three stores. No
@@ -19,7 +23,12 @@ func TestPlacementDriversFail(t *testing.T) {
 	for i := range 3 {
 		c.stores = append(c.stores, m.role("store", i, "--pd", m.addrs()))
 	}
-	db := m.role("gateway", 0, "--pd", m.addrs()).open(t)
+	c.gateway = m.role("gateway", 0, "--pd", m.addrs())
+	all := func() []*launch.Process {
+		return slices.Concat(launched(m.drivers...), launched(c.stores...), launched(c.gateway))
+	}
+	level := leaks.Measure(t, all()...)
+	db := c.gateway.open(t)
 	load := startWriters(t, c, db)
 	for _, fault := range []struct {
 		name   string
@@ -43,6 +52,8 @@ func TestPlacementDriversFail(t *testing.T) {
 	load.stop()
 	require.Empty(t, load.takeFailures())
 	load.check(t, db)
+	require.NoError(t, db.Close())
+	level.Check(t, all()...)
 
 	m.remove(t, m.leader(t))
 }

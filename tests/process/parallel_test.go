@@ -52,8 +52,17 @@ func initScheduler() error {
 }
 
 // parallel marks a top-level test as parallel and blocks until the scheduler admits it. seconds is the test's approximate
-// duration, and only affects the order. Tests that do not call parallel run first, one at a time.
+// duration, and only affects the order. Tests that do not call parallel run first, one at a time. -short skips the test.
 func parallel(t *testing.T, weight cpuWeight, seconds int) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	parallelShort(t, weight, seconds)
+}
+
+// parallelShort is parallel for a test that also runs under -short.
+func parallelShort(t *testing.T, weight cpuWeight, seconds int) {
 	t.Helper()
 	test := &queuedTest{weight: weight, expected: time.Duration(seconds) * time.Second, admitted: make(chan struct{})}
 	scheduler.enqueue(test)

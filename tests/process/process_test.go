@@ -1,5 +1,5 @@
 // Package process drives the scree binary as its users do: real processes that are started, talked to over their ports,
-// told to stop, and killed. The tests build the binary once; -short skips them.
+// told to stop, and killed. The tests build the binary once; -short runs only TestNodeKill.
 package process
 
 import (
@@ -27,9 +27,6 @@ import (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	if testing.Short() {
-		return // every test here needs the binary
-	}
 	// The driver logs every connection that a kill breaks.
 	if err := errors.Join(initScheduler(), mysql.SetLogger(log.New(io.Discard, "", 0))); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -80,6 +77,14 @@ func startRelease(t *testing.T, release, role, dir string, flags ...string) *pro
 func startCommand(t *testing.T, args ...string) *process {
 	t.Helper()
 	return &process{Process: launch.Run(t, launch.Command(launch.Scree(t), args...))}
+}
+
+// launched returns the underlying processes.
+func launched(processes ...*process) (list []*launch.Process) {
+	for _, p := range processes {
+		list = append(list, p.Process)
+	}
+	return list
 }
 
 // wait waits for the end of the process and returns its exit code, -1 for death by a signal.

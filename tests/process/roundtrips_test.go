@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/leaks"
 )
 
 // optimizationUse matches the metrics of the optimizations that save round trips.
@@ -28,6 +30,7 @@ func TestRoundTrips(t *testing.T) {
 	c.flags = []string{"--join", strings.Join([]string{c.addr(2379, 0), c.addr(2379, 1), c.addr(2379, 2)}, ",")}
 	nodes := []*process{c.launch(0), c.launch(1), c.launch(2)}
 	c.await(nodes...)
+	level := leaks.Measure(t, launched(nodes...)...)
 	r := alternation{t: t}
 	for _, n := range nodes {
 		db := n.open(t)
@@ -57,6 +60,10 @@ func TestRoundTrips(t *testing.T) {
 	}
 	r.large()
 	require.Equal(t, before[1:], c.optimizationUses()[1:]) // background jobs may read locally
+	for _, db := range r.sessions {
+		require.NoError(t, db.Close())
+	}
+	level.Check(t, launched(nodes...)...)
 }
 
 // optimizationUses returns the counters of optimizationUse, summed over the nodes.

@@ -15,6 +15,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/leaks"
 	"github.com/scree-db/scree/tests/listappend"
 )
 
@@ -23,6 +24,7 @@ import (
 func TestSerializableThroughFaults(t *testing.T) {
 	parallel(t, heavy, 15)
 	c := startFaultCluster(t)
+	level := leaks.Measure(t, c.processes()...)
 	db := c.gateway.open(t)
 	create := []string{"DROP TABLE IF EXISTS members", "CREATE TABLE members (id INT PRIMARY KEY, s INT, KEY (s))"}
 
@@ -45,6 +47,8 @@ func TestSerializableThroughFaults(t *testing.T) {
 	}
 	require.NotNil(t, found)
 	require.Equal(t, "write skew", found.Kind, found.Detail)
+	require.NoError(t, db.Close())
+	level.Check(t, c.processes()...)
 }
 
 // checkBlockedCommitYields has an optimistic commit prewrite one region and meet a lock in another. It must not wait for the

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/leaks"
 )
 
 // TestStoresJoinAndLeave adds two stores to three, removes one, replaces the disk of one, and removes a dead one, while clients
@@ -28,6 +30,7 @@ func TestStoresJoinAndLeave(t *testing.T) {
 	}
 	c.gateway = startRole(t, "gateway", filepath.Join(dir, "gateway"), "--pd", c.pd.pd, "--port-offset", offset)
 	awaitReplicas(t, c.pd)
+	level := leaks.Measure(t, c.processes()...)
 	db := c.gateway.open(t)
 	load := startWriters(t, c, db)
 	during := func(what string, stores int, change func()) {
@@ -61,6 +64,8 @@ func TestStoresJoinAndLeave(t *testing.T) {
 	load.stop()
 	require.Empty(t, load.takeFailures())
 	load.check(t, db)
+	require.NoError(t, db.Close())
+	level.Check(t, c.processes()...)
 }
 
 // logScheduling logs the state that the scheduler bases its decisions on.
