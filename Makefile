@@ -32,7 +32,11 @@ REFERENCE = ./tests/reference ./sql-gateway/planner/scalar ./sql-gateway/meta/sy
 SUITE     = bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/$@.json -- $(SUITEARGS)
 # Many tests wait for leases and elections, so more packages than cores run at a time, the slowest first. make lint runs vet.
 SUITEARGS = -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 40m
-SLOWEST   = $(if $(filter ./...,$(PKGS)),./tests/process ./sql-gateway/session ./tests/sql ./tests/copies ./raftstore/raftsim ./cmd/... ./tests/...)
+SLOWEST   = $(if $(filter ./...,$(PKGS)),./tests/process ./sql-gateway/session ./tests/sql ./tests/contexts ./tests/histories ./tests/isolation ./tests/copies ./raftstore/raftsim ./cmd/... ./tests/...)
+# make check runs the quick packages whole, so that make test finds their results in the cache, and some tests of the slow ones.
+QUICK     = ./coprocessor ./storage/txn ./storage/mvcc ./raftstore ./executor/expr ./server/kvservice ./sql-gateway/protocol/wire \
+            ./sql-gateway/parse/dialect ./sql-gateway/planner ./codec/value ./codec/row ./codec/datum ./codec/memcmp ./codec/tablekey ./tests
+SMOKE     = -short -run '^Test(Scripts|TPCH|DAG|NodeKill|Seeds|Nodes)$$' ./tests/sql ./tests/process ./tests/sim ./raftstore/raftsim
 # Tests that start processes use the binary of `make build`.
 BINARY    = SCREE_BIN=$(CURDIR)/bin/scree
 # The packages that every run of CI tests under the race detector.
@@ -50,7 +54,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories isolation privileges copies scale-pd explore race race-core pebble-invariants mysql check bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories isolation privileges copies scale-pd explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -75,9 +79,13 @@ image: ## build a container image, named IMAGE (needs docker)
 run: build ## build, then start a cluster with TPC-H sample data
 	./bin/scree playground $(if $(wildcard scree-data),,--compatibility mysql) --load tpch:0.01
 
-dev: fmt ## before a commit: compile everything, lint and run the short tests of the packages that differ from BASE (HEAD)
+dev: fmt ## before a commit: compile everything, lint and run the short tests of the packages that differ from BASE (HEAD), and the SQL scripts if the gateway does
 	$(GO) build ./...
-	@packages=$$(tools/changed-packages.sh $(BASE)) && $(MAKE) --no-print-directory lint test-short PKGS="./tests $$packages"
+	@packages=$$(tools/changed-packages.sh $(BASE)) && $(MAKE) --no-print-directory lint test-short PKGS="./tests $$packages" && \
+	case "$$packages " in \
+		*"./tests/sql "*) ;; \
+		*./sql-gateway/*) $(SUITE) -run '^TestScripts$$' ./tests/sql ;; \
+	esac
 
 fmt: ## format the code
 	@gofmt -l -w $$(git ls-files '*.go')
@@ -111,7 +119,7 @@ test: build bin/gotestsum ## all tests, and a list of the skipped ones; STRICT=1
 	$(BINARY) $(SUITE) $(SLOWEST) $(PKGS)
 	@$(GO) run ./tests/skips $(if $(STRICT),-strict) bin/test.json
 
-test-short: bin/gotestsum ## tests without clusters of processes and long random runs
+test-short: bin/gotestsum ## tests without long random runs and most clusters of processes
 	$(SUITE) -short $(SLOWEST) $(PKGS)
 
 releases: ## clusters of all earlier releases are replaced process by process (needs the history)
@@ -171,10 +179,14 @@ race-core: build bin/gotestsum ## the short tests of the core concurrent package
 pebble-invariants: build bin/gotestsum ## storage tests with Pebble's own assertions and random choices, which no seed repeats
 	$(BINARY) $(SUITE) -tags invariants ./storage/... ./raftstore ./raftstore/raftlog ./coprocessor/... ./server/node ./tests/txn ./tests/cluster
 
+check: build bin/gotestsum ## the quick tests of every layer: they need only Go, and take less time than a cold build
+	$(BINARY) $(SUITE) $(SMOKE)
+	$(BINARY) $(SUITE) $(QUICK)
+
 # Compiling for race-core at the lowest priority uses the moments when the other steps leave a core idle. race-core reports its errors.
-check: ## what CI runs: build, lint, api, test and race-core, with the time of each
+check-all: ## lint, api, test and race-core, with the time of each
 	@CGO_ENABLED=1 nice -n 19 $(GO) list -p 1 -test -export $(RACE) $(RACE_CORE) >/dev/null 2>&1 & \
-	for step in build lint api test race-core; do \
+	for step in lint api test race-core; do \
 		start=$$(date +%s); $(MAKE) --no-print-directory $$step || exit; echo "make $$step took $$(($$(date +%s) - start)) s"; \
 	done
 

@@ -117,7 +117,7 @@ const pricing = `SELECT l_returnflag, COUNT(*), SUM(l_extendedprice * (1 - l_dis
 
 // TestDAG explains an aggregate as the DAG that the gateway pushes, and sends that by hand, in every encoding and format.
 func TestDAG(t *testing.T) {
-	parallel(t, light, 1)
+	parallelShort(t, light, 1)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	mustExec(t, p.open(t),
 		`CREATE TABLE lineitem (l_orderkey BIGINT, l_linenumber INT, l_quantity DECIMAL(15,2), l_extendedprice DECIMAL(15,2), l_discount DECIMAL(15,2),

@@ -1,5 +1,5 @@
 // Package process drives the scree binary as its users do: real processes that are started, talked to over their ports,
-// told to stop, and killed. The tests build the binary once; -short runs only TestNodeKill.
+// told to stop, and killed. The tests build the binary once; -short runs only those that call parallelShort.
 package process
 
 import (
