@@ -12,7 +12,6 @@ import (
 
 	"github.com/scree-db/scree/cmd/scree/internal/bench"
 	"github.com/scree-db/scree/cmd/scree/internal/ctl"
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/tpch"
 )
 
@@ -156,7 +155,7 @@ func (f *benchFlags) with(cmd *cobra.Command, do func(db *sql.DB) (*ctl.Table, e
 	if err != nil {
 		return err
 	}
-	db, err := sqlclient.Tool.Open(server)
+	db, err := bench.Open(cmd.Context(), server)
 	if err != nil {
 		return err
 	}

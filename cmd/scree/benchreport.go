@@ -16,7 +16,6 @@ import (
 
 	"github.com/scree-db/scree/cmd/scree/internal/bench"
 	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/tpch"
 )
 
@@ -92,7 +91,7 @@ func (r *benchReport) command() string {
 func (r *benchReport) measure(
 	ctx context.Context, server *mysql.Config, scale tpch.Scale, log io.Writer,
 ) (_ *bench.Measured, err error) {
-	db, err := sqlclient.Tool.Open(server)
+	db, err := bench.Open(ctx, server)
 	if err != nil {
 		return nil, err
 	}

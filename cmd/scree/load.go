@@ -12,7 +12,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/internal/sqlclient"
+	"github.com/scree-db/scree/cmd/scree/internal/bench"
 	"github.com/scree-db/scree/internal/tpch"
 )
 
@@ -68,7 +68,7 @@ func newLoad() *cobra.Command {
 
 // load fills the database, unless it holds that very data already. Progress goes to out.
 func (l *loadSpec) load(ctx context.Context, cfg *mysql.Config, out *os.File) (err error) {
-	db, err := sqlclient.Tool.Open(cfg)
+	db, err := bench.Open(ctx, cfg)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/tpch"
+	"github.com/scree-db/scree/tests/mariadbtest"
 )
 
 // `scree bench` runs each of its workloads, and says so when an answer is wrong.
@@ -115,6 +116,19 @@ func TestBenchTPCH(t *testing.T) {
 	require.Equal(t, 0, code, stderr)
 	requireTableSize(t, db, "tpch.supplier", 10)
 	requireTableSize(t, db, "tpch.mine", 1)
+}
+
+// The server of --beside may be MariaDB. The second run finds the mark of the first.
+func TestBenchOnMariaDB(t *testing.T) {
+	parallel(t, heavy, 2)
+	addr := mariadbtest.Start(t)
+	mariadbtest.Connect(t, addr) // waits until it listens
+	host, port, err := net.SplitHostPort(addr)
+	require.NoError(t, err)
+	for range 2 {
+		_, stderr, code := scree(t, "bench", "point", "--host", host, "-P", port, "--rows", "10", "-t", "1ms", "--warmup", "0s")
+		require.Equal(t, 0, code, stderr)
+	}
 }
 
 // interruptedSource is a tpch.Source that fails before its first row.
