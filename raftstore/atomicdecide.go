@@ -21,6 +21,7 @@ type atomicLeader struct {
 	lastLinked uint64       // index of that part
 	lastAbort  uint64       // index of the last decision that aborts parts
 	decided    uint64       // the last committed part that a proposed decision covers
+	ledTicks   int
 }
 
 // nextIndex returns the index of the next entry that this leader proposes.
@@ -43,7 +44,7 @@ func (p *peer) tickResolver() {
 	if p.waitsAt != 0 {
 		p.abortIfLost()
 	}
-	if p.loop.tickCount%decisionTicks == 0 {
+	if p.ledTicks++; p.ledTicks%decisionTicks == 0 {
 		p.recordCommits()
 	}
 	p.tickDelayed()

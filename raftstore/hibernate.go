@@ -189,7 +189,7 @@ func (l *writeLoop) wake(p *peer) {
 // tickRemoteStores sends store heartbeats and wakes the peers that depend on a silent store. If this store is unfit to lead, it
 // wakes all peers so that leadership can be transferred.
 func (l *writeLoop) tickRemoteStores() {
-	l.beats++
+	l.sinceBeat = (l.sinceBeat + 1) % l.store.cfg.HeartbeatTicks
 	for _, id := range slices.Sorted(maps.Keys(l.companions)) {
 		c := l.companions[id]
 		switch {
@@ -200,7 +200,7 @@ func (l *writeLoop) tickRemoteStores() {
 			for _, p := range l.wakeDependents(c) {
 				p.catchUpTicks()
 			}
-		case l.beats%l.store.cfg.HeartbeatTicks == 0:
+		case l.sinceBeat == 0:
 			l.sendStoreHeartbeat(c)
 		}
 	}

@@ -159,6 +159,7 @@ type core struct {
 	reported    uint64                  // traffic up to the last heartbeat
 	ticksToBeat int
 
+	pace         pace
 	replications []*replication
 	hibernation
 	leaderState

@@ -3,16 +3,32 @@ package raftstore
 // A store that lacks CPU time reads messages late, and would take its own delay for the silence of others. Its peers therefore skip
 // ticks, which stretches their election timeouts by Deps.Slowdown. That is safe for leases for the same reason as hibernation: it
 // can lengthen the time during which a follower refuses to vote, but never shorten it.
+//
+// All periodic work of a peer counts the ticks that the peer takes. The loop does not number its ticks, because work that is due at
+// certain numbers might always fall on skipped ones.
 
 // leaderSlowdownMax bounds the stretch for leaders, whose heartbeats follow the same ticks, and must still satisfy followers that
 // are less overloaded.
 const leaderSlowdownMax = 4
 
-// skipsTick reports whether a peer leaves out the loop's current tick.
-func (l *writeLoop) skipsTick(p *peer) bool {
-	every := l.slowdown
+// pace selects the ticks of its loop that a peer takes.
+type pace struct {
+	stride  int // it took one in this many at its last tick
+	skipped int // since then
+}
+
+// takesTick is called at each tick of the loop, and reports whether the peer takes it.
+func (p *peer) takesTick() bool {
+	stride := p.loop.slowdown
 	if p.isLeader {
-		every = min(every, leaderSlowdownMax)
+		stride = min(stride, leaderSlowdownMax)
 	}
-	return (l.tickCount+p.regionID)%uint64(every) != 0 // the regions take turns
+	if p.pace.skipped++; p.pace.skipped < stride {
+		return false
+	}
+	p.pace.skipped = 0
+	if stride != p.pace.stride { // spreads the regions over the ticks
+		p.pace = pace{stride: stride, skipped: int(p.regionID % uint64(stride))}
+	}
+	return true
 }

@@ -68,10 +68,9 @@ type writeLoop struct {
 	lastFirst        map[uint64]uint64 // by store ID: acknowledgements at that store's last one
 
 	companions map[uint64]*remoteStore // by store id, see hibernate.go
-	beats      int                     // ticks with companions
+	sinceBeat  int                     // ticks since the last heartbeats to them
 
-	tickCount uint64
-	slowdown  int // at the last tick; see slowdown.go
+	slowdown int // at the last tick; see slowdown.go
 }
 
 // event is an item of a write loop's mailbox: a function to run in the loop, or the frequent kinds, spelled out.
@@ -373,10 +372,10 @@ func (l *writeLoop) setTicking(p *peer) {
 
 // tick ticks the peers that need it. None of them leaves or enters the list meanwhile: that takes messages, or a Ready.
 func (l *writeLoop) tick() {
-	l.tickCount, l.slowdown = l.tickCount+1, l.store.slowdown()
+	l.slowdown = l.store.slowdown()
 	l.checkSyncs()
 	for _, p := range l.active {
-		if !l.skipsTick(p) {
+		if p.takesTick() {
 			p.tick()
 		}
 	}
