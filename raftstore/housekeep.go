@@ -181,7 +181,8 @@ func (l *writeLoop) compact(p *peer, durable uint64) {
 	if !p.sole && p.log.Bytes() < l.store.cfg.LogKeepBytes {
 		index = p.spare(index)
 	}
-	if err := p.log.Compact(l.batch, min(index, p.appliedIndex)); err != nil {
+	// Raft learns of applied entries by whole tasks, so later than the peer if one pauses. It reads the others before an election.
+	if err := p.log.Compact(l.batch, min(index, p.appliedIndex, p.raftState().Applied)); err != nil {
 		l.store.sup.fail(err)
 		return
 	}

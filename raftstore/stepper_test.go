@@ -120,3 +120,44 @@ func TestRemovedWhileTasksAreHeld(t *testing.T) {
 	require.Empty(t, l.peers)
 	require.NoError(t, st.Stop())
 }
+
+// An apply task that pauses, as for an ingestion, reports its progress to the peer before raft hears of it. The log must keep those
+// entries, because raft reads them when it starts an election.
+func TestLogKeepsWhatRaftHasNotApplied(t *testing.T) {
+	d, out := openDisk(t, vfs.NewMem()), &sent{}
+	defer d.close(t)
+	s, err := Open(Config{StoreID: 1, LogKeepBytes: 1}, Deps{
+		Data: d.data, Log: d.log, Transport: out, Tasks: atOnce{}, Logger: slog.New(slog.DiscardHandler),
+	})
+	require.NoError(t, err)
+	region, leader := testRegion(), &metapb.Peer{Id: 3, StoreId: 3}
+	region.Peers = append(region.Peers, leader)
+	require.NoError(t, s.Bootstrap(region))
+	st, err := s.StartStepped()
+	require.NoError(t, err)
+	runAll(t, st)
+	const term, index = initialTerm + 1, initialIndex + 1
+	p := s.regions.get(region.Id)
+	hear := func(m *eraftpb.Message) {
+		m.From, m.To, m.Term = leader.Id, p.id, term
+		s.Receive(&raft_serverpb.RaftMessage{
+			RegionId: region.Id, FromPeer: leader, ToPeer: p.self(), RegionEpoch: region.RegionEpoch, Message: m,
+		})
+		require.NoError(t, st.Do(Step{Kind: WriteStep}))
+	}
+	entries := []*eraftpb.Entry{{Term: term, Index: index}}
+	hear(&eraftpb.Message{MsgType: eraftpb.MessageType_MsgAppend, Index: initialIndex, LogTerm: initialTerm, Entries: entries})
+	runAll(t, st)
+	hear(&eraftpb.Message{MsgType: eraftpb.MessageType_MsgHeartbeat, Commit: index})
+	for _, task := range p.apply.box.take(nil) {
+		task.responses = nil // they stay with the paused rest
+		task.handOver()
+	}
+	runAll(t, st)
+	require.EqualValues(t, index, p.appliedIndex)
+	p.loop.post(func(l *writeLoop) { l.compact(p, index) })
+	hear(&eraftpb.Message{MsgType: eraftpb.MessageType_MsgTimeoutNow})
+	runAll(t, st)
+	require.Equal(t, eraftpb.MessageType_MsgRequestVote, out.msgs[len(out.msgs)-1].Message.MsgType)
+	require.NoError(t, st.Stop())
+}
