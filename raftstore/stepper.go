@@ -109,14 +109,14 @@ func (st *Stepper) CheckDisk() {
 	st.s.health.checkDisk()
 }
 
-// Housekeep cuts logs and looks at sizes: once each Config.HousekeepInterval, and after flushes of the data.
+// Housekeep cuts logs and looks at sizes: once each Config.HousekeepInterval. It also does what is due after a flush.
 func (st *Stepper) Housekeep() {
 	select {
 	case <-st.s.data.Flushed():
 		st.house.flushed()
 	default:
-		st.house.turn()
 	}
+	st.house.turn()
 }
 
 // Stop ends the store like Store.Stop. Who waits for something gets an error, when it runs.
