@@ -156,8 +156,12 @@ func (t *task) finish(err error, evicted bool) {
 	} else if err != nil {
 		log.Info("cannot build columnar segments", "err", err)
 	}
-	p.retryAt = m.host.Now().Add(delay << min(p.failures, backoffSteps))
-	if p.failures++; err != nil {
+	// Some tasks of scans do not wait for retryAt. If they doubled the delay, a burst of scans would postpone builds for minutes.
+	if now := m.host.Now(); p.failures == 0 || !now.Before(p.retryAt) {
+		p.retryAt = now.Add(delay << min(p.failures, backoffSteps))
+		p.failures++
+	}
+	if err != nil {
 		m.failed++
 	}
 }
