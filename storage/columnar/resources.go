@@ -1,6 +1,7 @@
 package columnar
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -75,7 +76,7 @@ func (s *Store) shed() {
 		}
 		var build *Build
 		for b := range s.builds {
-			if build == nil || b.charged > build.charged {
+			if build == nil || cmp.Or(cmp.Compare(b.charged, build.charged), bytes.Compare(b.lower, build.lower)) > 0 {
 				build = b
 			}
 		}
