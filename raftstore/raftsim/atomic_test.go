@@ -25,8 +25,8 @@ func startAtomicWriters(w *raftsim.World, c *raftsim.Cluster) (ws *raftsim.Atomi
 	if err := w.Run("a leader", time.Minute, func() bool { return len(c.Led()) == 1 }); err != nil {
 		return nil, nil, err
 	}
-	m, first := c.Leader(1)
-	m.Raft.Operator(&pdpb.RegionHeartbeatResponse{RegionId: 1, RegionEpoch: first.Region.RegionEpoch, SplitRegion: split})
+	m, first := c.Leader(c.Led()[0].Region.Id)
+	m.Raft.Operator(&pdpb.RegionHeartbeatResponse{RegionId: first.Region.Id, SplitRegion: split})
 	if err := w.Run("a split", time.Minute, func() bool { return len(c.Led()) > len(split.Keys) }); err != nil {
 		return nil, nil, err
 	}

@@ -74,20 +74,32 @@ func (cs *Clients) run(id int, rng *rand.Rand) {
 }
 
 // ReadAll reads all keys, once each, wherever they can be read. What is returned tells when that is done.
-func (cs *Clients) ReadAll() (done func() bool) {
-	cs.running = 1
+func (cs *Clients) ReadAll() (done func() bool) { return cs.onAllKeys(Op{}) }
+
+// WriteAll writes each key until that is acknowledged. The result reports when all are.
+func (cs *Clients) WriteAll() (done func() bool) { return cs.onAllKeys(Op{Write: true}) }
+
+func (cs *Clients) onAllKeys(op Op) (done func() bool) {
+	finished := false
 	cs.tasks.Go(func() {
-		for _, key := range cs.keys {
-			for n := 0; !cs.quit && !cs.record(Op{Key: key}, cs.c.machines[n%len(cs.c.machines)], true); n++ {
+		n := 0
+		for _, op.Key = range cs.keys {
+			for ; !cs.quit; n++ {
+				if op.Write {
+					op.Value = fmt.Sprintf("all.%d", n)
+				}
+				if cs.record(op, cs.c.machines[n%len(cs.c.machines)], true) {
+					break
+				}
 				cs.tasks.Sleep(context.Background(), 10*time.Millisecond)
 			}
 		}
-		cs.running--
+		finished = true
 	})
-	return func() bool { return cs.running == 0 }
+	return func() bool { return finished }
 }
 
-// record does an operation, and notes it if it tells anything.
+// record does an operation, and notes it if it tells anything. It reports whether the operation has succeeded.
 func (cs *Clients) record(op Op, m *Machine, replica bool) bool {
 	op.Called = cs.c.w.step
 	err := cs.do(&op, m, replica)
@@ -97,7 +109,7 @@ func (cs *Clients) record(op Op, m *Machine, replica bool) bool {
 	}
 	op.Undetermined = err != nil
 	cs.History = append(cs.History, op)
-	return true
+	return err == nil
 }
 
 var (

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
+	"math/rand/v2"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +28,8 @@ type Options struct {
 	// Ingests has clients write some of their pairs as tables. How these lie among the files of the database depends on its own
 	// goroutines: such seeds replay less exactly.
 	Ingests bool
+	// Uncached turns the block cache off, as Cluster.Damage requires.
+	Uncached bool
 	// Deps are a machine's collaborators that are not the simulation's, asked for at each boot, before the store is opened; nil:
 	// none, but ids for new regions.
 	Deps func(m *Machine) raftstore.Deps
@@ -47,13 +49,15 @@ type Cluster struct {
 	driver   driver
 	master   *encryption.MasterKey // of all disks; nil: they are not encrypted
 	leaders  map[leadership]uint64 // peers that were seen leading
+
+	overloads int // calls of overload
 }
 
 type leadership struct{ region, term uint64 }
 
 // NewCluster makes machines whose disks are empty.
 func NewCluster(w *World, o Options) *Cluster {
-	c := &Cluster{w: w, o: o, driver: driver{next: 1000}, leaders: map[leadership]uint64{}}
+	c := &Cluster{w: w, o: o, driver: driver{next: 1000, rng: w.Fork()}, leaders: map[leadership]uint64{}}
 	c.net = &network{c: c, cut: map[link]bool{}, backlog: map[link]time.Duration{}}
 	w.watch(c.net)
 	if o.Encrypted {
@@ -62,7 +66,9 @@ func NewCluster(w *World, o Options) *Cluster {
 	for id := range uint64(o.Machines) {
 		rate := 0.97 + 0.06*w.rng.Float64()
 		own := clock{w, w.began, rate, new(atomic.Int64)}
-		c.machines = append(c.machines, &Machine{ID: id + 1, c: c, disk: NewDisk(), clock: own, planned: map[raftstore.Step]bool{}})
+		c.machines = append(c.machines, &Machine{
+			ID: id + 1, c: c, disk: NewDisk(), clock: own, planned: map[raftstore.Step]bool{}, slowdown: 1,
+		})
 	}
 	w.watch(c)
 	return c
@@ -132,6 +138,8 @@ type Machine struct {
 	stalled time.Duration // until when it does nothing
 	hung    time.Duration // until when no sync of the log ends
 	applied map[[2]uint64]uint64
+
+	slowdown int
 }
 
 // life is the time from a boot to a crash.
@@ -149,11 +157,11 @@ func (m *Machine) Up() bool { return m.up && !m.disk.Cut() }
 // Life tells later whether the machine is still the same.
 func (m *Machine) Life() (over func() bool) { return m.life.over }
 
-var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
+var quiet = slog.New(slog.DiscardHandler)
 
-// dataCacheBytes is less than the smallest memtable, which Pebble charges to its cache, so no block is cached. A cached block hides
+// uncachedBytes is less than the smallest memtable, which Pebble charges to its cache, so no block is cached. A cached block hides
 // damage to its file, and which ones are cached differs between runs of a seed.
-const dataCacheBytes = 128 << 10
+const uncachedBytes = 128 << 10
 
 // boot opens the engines on what the disk has, and the store on them.
 func (m *Machine) boot(first *metapb.Region) (err error) {
@@ -162,7 +170,10 @@ func (m *Machine) boot(first *metapb.Region) (err error) {
 	if m.FS, err = m.files(); err != nil {
 		return err
 	}
-	data := engine.Options{FS: m.FS, CacheBytes: dataCacheBytes, DisableWAL: true, Logger: quiet}
+	data := engine.Options{FS: m.FS, CacheBytes: 256 << 20, DisableWAL: true, Logger: quiet}
+	if m.c.o.Uncached {
+		data.CacheBytes = uncachedBytes
+	}
 	if m.Data, err = engine.Open("data", data); err != nil {
 		return err
 	}
@@ -199,6 +210,7 @@ func (m *Machine) open(first *metapb.Region) (err error) {
 	m.Log = raftlog.New(m.log)
 	d.Data, d.Log, d.AtomicWrites = m.Data, m.Log, func() bool { return !m.c.BeforeAtomicWrites }
 	d.Transport, d.Clock, d.Tasks, d.Logger = &port{m.c.net, m, m.life}, m.clock, m.Tasks, quiet
+	d.Slowdown = m.Slowdown
 	cfg := m.c.o.Raft
 	cfg.StoreID = m.ID
 	if m.Raft, err = raftstore.Open(cfg, d); err != nil {
@@ -247,7 +259,7 @@ func (m *Machine) plan() {
 	for _, step := range m.due {
 		if !m.planned[step] {
 			m.planned[step] = true
-			m.c.w.After(m.c.w.Delay(), func() { m.take(step, life) })
+			m.c.w.After(m.c.w.Delay()*time.Duration(m.slowdown), func() { m.take(step, life) })
 		}
 	}
 }
@@ -343,11 +355,12 @@ func (c clock) lasts(d time.Duration) time.Duration { return time.Duration(float
 // driver gives ids to new regions, unless it has fallen silent.
 type driver struct {
 	next   uint64
+	rng    *rand.Rand
 	silent bool
 }
 
 func (d *driver) id() uint64 {
-	d.next++
+	d.next += 1 + d.rng.Uint64N(4) // with equal steps, all regions could have the same remainder
 	return d.next
 }
 

@@ -83,9 +83,12 @@ func (c *Cluster) Restore(o Mischief) (check func() error, end func()) {
 		o.NewPeer = c.driver.id
 	}
 	over := false
-	c.w.Every(func() time.Duration { return o.Pause }, func() {
+	c.w.Every(func() time.Duration { return orderInterval }, func() {
+		if over {
+			return
+		}
 		for _, r := range c.Led() {
-			if order := c.nextRepair(r.Region, o); order != nil && !over {
+			if order := c.nextRepair(r.Region, o); order != nil {
 				c.give(r, "restore", order)
 			}
 		}

@@ -13,7 +13,7 @@ import (
 // believes that they have entries which they lack. They fetch these again, and no acknowledged write is lost, even if the forgetful
 // replicas are a majority.
 func TestForgottenEntries(t *testing.T) {
-	for n := range uint64(12) {
+	for n := range repetitions(12) {
 		simulate(t, n, func(c *raftsim.Cluster, w *raftsim.World) error { return forget(c, w, 1+int(n%2), n%3 == 0) })
 	}
 }

@@ -25,7 +25,7 @@
 //   - Pebble flushes and compacts in goroutines of its own. They end within the step that set them off, as the bubble tells;
 //     what the files look like differs, what they say does not.
 //   - Maps have no order. What a step sends is sorted by receiver and region, and tasks that come to wait within one step by
-//     their names.
+//     their names, and then by the start of their goroutines. That needs GOMAXPROCS 1.
 //
 // Left out is the admission of writes by the pressure on the engines, which depends on how far Pebble's goroutines are.
 //
@@ -34,6 +34,10 @@
 // After each step: a term of a region has one leader, and what a peer has applied grows. After a boot: the log has all that
 // the data has lost. In the end, when machines and network are well again, all replicas must be the same, and nothing is left
 // of peers that were removed (Cluster.Agree); and what Clients were answered must fit one order of reads and writes.
+//
+// When the faults have ended, clients go on and the machines stay overloaded by random factors. Repairs, removals of replicas, a
+// split, a merge and writes must then complete in bounded time (Cluster.CheckProgress). IDs and periods come from the seed too
+// (RandomConfig).
 //
 // The power goes not only between steps, but also right before a sync of the raft log, or in the middle of a flush
 // (Machine.CutAtSync): what was sent earlier in that step is on its way. So code that acknowledges before it syncs is caught.

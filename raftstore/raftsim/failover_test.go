@@ -3,6 +3,7 @@ package raftsim_test
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"testing"
 	"testing/cryptotest"
@@ -39,6 +40,7 @@ func simulate(t *testing.T, seed uint64, f func(*raftsim.Cluster, *raftsim.World
 
 func simulateWith(t *testing.T, seed uint64, cfg raftstore.Config, f func(*raftsim.Cluster, *raftsim.World) error) {
 	cryptotest.SetGlobalRandom(t, seed)
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(t *testing.T) {
 		w := raftsim.NewWorld(seed, raftsim.Bubble{Wait: synctest.Wait, Sleep: time.Sleep, Now: time.Now})
 		c := raftsim.NewCluster(w, raftsim.Options{Machines: replicas, Raft: cfg})

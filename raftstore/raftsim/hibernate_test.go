@@ -39,7 +39,7 @@ func TestHibernation(t *testing.T) {
 		"a replica leaves":   removeReplica,
 	} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range uint64(10) {
+			for seed := range repetitions(10) {
 				simulateWith(t, seed, cfg, func(c *raftsim.Cluster, w *raftsim.World) error {
 					return errors.Join(allHibernate(c, w), use(c, w), allHibernate(c, w))
 				})

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
 	"github.com/scree-db/scree/raftstore"
@@ -34,12 +35,17 @@ func (c *Cluster) merge(Mischief) {
 			if !after && (!before || c.w.rng.IntN(2) == 0) {
 				continue
 			}
-			m, _ := c.Leader(r.Region.Id)
-			if to, _ := c.Leader(other.Region.Id); to != m && to != nil {
-				return &pdpb.RegionHeartbeatResponse{TransferLeader: &pdpb.TransferLeader{Peer: peerOn(r.Region, to.ID)}}
-			}
-			return &pdpb.RegionHeartbeatResponse{Merge: &pdpb.Merge{Target: other.Region}}
+			return c.mergeOrder(r.Region, other.Region)
 		}
 		return nil
 	})
+}
+
+// mergeOrder returns the next operator for the source of a merge, which needs both leaders on one store.
+func (c *Cluster) mergeOrder(source, target *metapb.Region) *pdpb.RegionHeartbeatResponse {
+	m, _ := c.Leader(source.Id)
+	if to, _ := c.Leader(target.Id); to != m && to != nil {
+		return &pdpb.RegionHeartbeatResponse{TransferLeader: &pdpb.TransferLeader{Peer: peerOn(source, to.ID)}}
+	}
+	return &pdpb.RegionHeartbeatResponse{Merge: &pdpb.Merge{Target: target}}
 }

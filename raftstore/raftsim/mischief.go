@@ -21,6 +21,8 @@ type Mischief struct {
 	NewPeer    func() (id uint64) // nil: from the simulation's own ids
 	// Silence has the placement driver not respond until it is called again with false; nil: the simulation's own does so.
 	Silence func(silent bool)
+	// Suspend drops the operators of the placement driver until it is called again with false; nil: there are none.
+	Suspend func(suspended bool)
 }
 
 // Torment begins with the mischief. What it returns ends it: machines come back, and the network is well.
@@ -37,7 +39,7 @@ func (c *Cluster) Torment(o Mischief) (end func()) {
 		(*Cluster).stallOne, (*Cluster).flushOne, (*Cluster).moveLeader, (*Cluster).moveLeader, (*Cluster).split, (*Cluster).movePeer,
 		(*Cluster).movePeer, (*Cluster).replacePeer, (*Cluster).replacePeer, (*Cluster).merge, (*Cluster).changeWeather, (*Cluster).silencePlacement, (*Cluster).hangDisk, (*Cluster).fillDisk,
 	}
-	acts = append(acts, (*Cluster).cutPair, (*Cluster).jumpClock)
+	acts = append(acts, (*Cluster).cutPair, (*Cluster).jumpClock, (*Cluster).overloadBriefly)
 	pause := func() time.Duration { return time.Duration(c.w.rng.Int64N(int64(o.Pause))) }
 	c.w.Every(pause, func() {
 		if !over {

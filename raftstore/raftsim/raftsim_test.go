@@ -17,7 +17,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftsim"
 )
 
@@ -28,8 +27,8 @@ var (
 	seeds = flag.Uint64("seeds", 20, "how many seeds")
 )
 
-// TestSeeds runs seeds of chaos: every answer that clients got fits one order of events, and in the end all replicas are
-// the same.
+// TestSeeds runs seeds of chaos: every answer that clients got fits one order of events, the cluster makes progress afterwards,
+// and in the end all replicas are the same.
 func TestSeeds(t *testing.T) {
 	runSeeds(t, size{machines: 4, replicas: replicas})
 }
@@ -62,16 +61,20 @@ func TestCorruptedReplica(t *testing.T) {
 	})
 }
 
+// repetitions returns how many of n seeds or rounds to run.
+func repetitions(n uint64) uint64 {
+	if testing.Short() {
+		return min(n, 2)
+	}
+	return n
+}
+
 func runSeeds(t *testing.T, s size) {
 	if *seed != 0 {
 		runSeed(t, *seed, s)
 		return
 	}
-	count := *seeds
-	if testing.Short() {
-		count = min(count, 2)
-	}
-	for n := range count {
+	for n := range repetitions(*seeds) {
 		t.Run(fmt.Sprint(*first+n), func(t *testing.T) { runSeed(t, *first+n, s) })
 	}
 }
@@ -82,10 +85,14 @@ func TestSameSeedSameRun(t *testing.T) {
 		t.Skip("long simulation")
 	}
 	s := size{machines: 4, replicas: replicas}
+	previous := ""
 	for n := range *same {
-		require.Empty(t, firstDifference(runSeed(t, 1_000_000+n, s), runSeed(t, 1_000_000+n, s)), "seed %d", 1_000_000+n)
+		n += 1_000_000
+		trace := traceSeed(t, n, s)
+		require.Empty(t, firstDifference(trace, traceSeed(t, n, s)), "seed %d", n)
+		require.NotEqual(t, previous, trace)
+		previous = trace
 	}
-	require.NotEqual(t, runSeed(t, 100, s), runSeed(t, 101, s))
 }
 
 // firstDifference shows where two traces part, with what was before.
@@ -99,25 +106,41 @@ func firstDifference(a, b string) string {
 	return strings.TrimPrefix(a, b) + strings.TrimPrefix(b, a)
 }
 
-// runSeed runs a seed in a bubble of its own, with raft's own chance from it too, and returns its trace.
-func runSeed(t *testing.T, n uint64, s size) (trace string) {
+// runSeed runs a seed, and prints its trace if it is being replayed.
+func runSeed(t *testing.T, n uint64, s size) {
+	var trace *strings.Builder
+	if *seed != 0 {
+		trace = new(strings.Builder)
+	}
+	runInBubble(t, n, trace, s)
+}
+
+// traceSeed runs a seed and returns its trace.
+func traceSeed(t *testing.T, n uint64, s size) string {
+	var trace strings.Builder
+	runInBubble(t, n, &trace, s)
+	return trace.String()
+}
+
+// runInBubble runs a seed in a bubble of its own, with raft's own chance from it too. trace may be nil.
+func runInBubble(t *testing.T, n uint64, trace *strings.Builder, s size) {
 	cryptotest.SetGlobalRandom(t, n)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // tasks run one at a time; a second processor only adds wake-ups
 	synctest.Test(t, func(t *testing.T) {
 		w := raftsim.NewWorld(n, raftsim.Bubble{Wait: synctest.Wait, Sleep: time.Sleep, Now: time.Now})
+		w.TraceTo(trace)
 		defer func() {
+			if *seed != 0 {
+				fmt.Print(trace)
+			}
 			if err := recover(); err != nil {
-				fmt.Printf("%sseed %d panics; to replay it: make sim SEED=%d\n", w.Trace(), n, n)
+				fmt.Printf("seed %d panics; to replay it: make sim SEED=%d\n", n, n)
 				panic(err)
 			}
 		}()
 		err := run(w, s)
-		if trace = w.Trace(); *seed != 0 {
-			t.Log(trace)
-		}
 		require.NoError(t, err, "seed %d; to replay it: make sim SEED=%d", n, n)
 	})
-	return trace
 }
 
 const (
@@ -147,11 +170,13 @@ var keys = func() (keys []string) {
 
 // run is chaos for a while, and then quiet.
 func run(w *raftsim.World, s size) (err error) {
-	c := raftsim.NewCluster(w, raftsim.Options{Machines: s.machines, Encrypted: s.encrypted, Ingests: s.ingests, Raft: raftstore.Config{
-		TickInterval: 50 * time.Millisecond, HousekeepInterval: 200 * time.Millisecond, LogKeepBytes: 2 << 10, LogBytesMax: 4 << 10,
-		HibernateAfter: 300 * time.Millisecond,
-	}})
-	if err := c.Start(regionOn(s.replicas)); err != nil {
+	damages := !s.reshape && !s.ingests
+	c := raftsim.NewCluster(w, raftsim.Options{
+		Machines: s.machines, Encrypted: s.encrypted, Ingests: s.ingests, Uncached: damages, Raft: raftsim.RandomConfig(w.Rand(), 4<<10),
+	})
+	region := regionOn(s.replicas)
+	region.Id = 100 + w.Rand().Uint64N(900)
+	if err := c.Start(region); err != nil {
 		return err
 	}
 	cs := raftsim.NewClients(c, clients, keys)
@@ -185,7 +210,10 @@ func run(w *raftsim.World, s size) (err error) {
 		return err
 	}
 	end()
-	if !s.reshape && !s.ingests {
+	if err := progress(c, cs, mischief); err != nil {
+		return err
+	}
+	if damages {
 		if err := damage(w, c, mischief); err != nil {
 			return err
 		}
@@ -209,6 +237,13 @@ func run(w *raftsim.World, s size) (err error) {
 		return err
 	}
 	return judge(cs.History)
+}
+
+// progress checks liveness, and repairs regions in the place of a placement driver.
+func progress(c *raftsim.Cluster, cs *raftsim.Clients, o raftsim.Mischief) error {
+	_, end := c.Restore(o)
+	defer end()
+	return c.CheckProgress(o, cs.WriteAll)
 }
 
 // damage has a store lose a part of its data while clients go on, and waits until the cluster is whole again.
@@ -245,11 +280,7 @@ func corrupt(w *raftsim.World, c *raftsim.Cluster, audit *raftsim.Audit, o rafts
 
 // waitFor runs the world until missing returns nil, and tells what it returned last if that takes too long.
 func waitFor(w *raftsim.World, what string, missing func() error) error {
-	var last error
-	if err := w.Run(what, time.Minute, func() bool { last = missing(); return last == nil }); err != nil {
-		return fmt.Errorf("%w: %w", err, last)
-	}
-	return nil
+	return w.Await(what, time.Minute, missing)
 }
 
 func firstRegion() *metapb.Region { return regionOn(replicas) }

@@ -14,7 +14,7 @@ import (
 
 // The last replica can become leader alone even if it crashes just as the other replica learns of its own removal.
 func TestCrashAfterRemoval(t *testing.T) {
-	for n := range uint64(60) {
+	for n := range repetitions(60) {
 		simulate(t, n, func(c *raftsim.Cluster, w *raftsim.World) error {
 			var leader *raftsim.Machine
 			for range replicas - 1 {

@@ -19,7 +19,7 @@ func TestCrashAfterSplit(t *testing.T) {
 		TickInterval: 100 * time.Millisecond, HousekeepInterval: 200 * time.Millisecond, LogKeepBytes: 2 << 10, LogBytesMax: 2 << 10,
 	}
 	simulateWith(t, 1, cfg, func(c *raftsim.Cluster, w *raftsim.World) error {
-		for round := range 30 {
+		for round := range repetitions(30) {
 			if err := splitAndCrash(c, w, fmt.Appendf(nil, "k%02d", round)); err != nil {
 				return fmt.Errorf("round %d: %w", round, err)
 			}

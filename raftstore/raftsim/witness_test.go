@@ -2,6 +2,7 @@ package raftsim_test
 
 import (
 	"errors"
+	"runtime"
 	"slices"
 	"testing"
 	"testing/cryptotest"
@@ -18,7 +19,7 @@ import (
 // One store lags, a second returns on an older copy of its directory, and the only one with all writes is away. Stores are away
 // by a stall, a partition or a power cut. The placement driver admits everyone. The copy is exposed, and no write is lost.
 func TestOlderCopyWithAbsentWitnesses(t *testing.T) {
-	for seed := range uint64(18) {
+	for seed := range repetitions(18) {
 		require.NoError(t, restoreCopy(t, seed, true), "seed %d", seed)
 	}
 }
@@ -87,6 +88,7 @@ func takeAway(m *raftsim.Machine, how uint64, w *raftsim.World, d time.Duration)
 
 func restoreCopy(t *testing.T, seed uint64, witnessed bool) (err error) {
 	cryptotest.SetGlobalRandom(t, seed)
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(*testing.T) {
 		w := raftsim.NewWorld(seed, raftsim.Bubble{Wait: synctest.Wait, Sleep: time.Sleep, Now: time.Now})
 		ws := &witnesses{w: w, of: map[uint64]*claim.Witness{}, dirs: map[uint64]*claim.Directory{}}

@@ -6,9 +6,11 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -29,8 +31,11 @@ type World struct {
 	seq    uint64
 	step   uint64
 	looks  []looker
-	trace  strings.Builder
+	trace  *strings.Builder // nil: none is kept
 	err    error
+
+	perturbed bool
+	yields    atomic.Uint64 // calls of yield
 }
 
 // NewWorld makes a world whose chances are those of seed.
@@ -124,6 +129,31 @@ func (w *World) Run(what string, limit time.Duration, done func() bool) error {
 	return w.err
 }
 
+// Await runs the world until missing returns nil. After limit it fails with the last result. Unlike Run, it does not ask after
+// each step.
+func (w *World) Await(what string, limit time.Duration, missing func() error) error {
+	return w.poll(what, limit, 10*time.Millisecond, missing)
+}
+
+func (w *World) poll(what string, limit, interval time.Duration, missing func() error) error {
+	var last error
+	var ask func()
+	done, over := false, false
+	ask = func() {
+		if !over {
+			last = missing()
+			done = last == nil
+			w.After(interval, ask)
+		}
+	}
+	w.After(0, ask)
+	err := w.Run(what, limit, func() bool { return done })
+	if over = true; err != nil && last != nil {
+		return fmt.Errorf("%w: %w", err, last)
+	}
+	return err
+}
+
 // settle waits until everything that the step set off has come to rest, and looks at the result.
 func (w *World) settle() {
 	w.bubble.Wait()
@@ -141,20 +171,36 @@ func (w *World) Delay() time.Duration {
 	return d
 }
 
-// Note adds a line to the trace.
-func (w *World) Note(format string, args ...any) {
-	fmt.Fprintf(&w.trace, "%d %v ", w.step, w.Now())
-	fmt.Fprintf(&w.trace, format+"\n", args...)
+// Perturb changes the order in which the goroutines of a step come to wait, as preemption on a busy machine does. That must not
+// change the run.
+func (w *World) Perturb() { w.perturbed = true }
+
+func (w *World) yield() {
+	if w.perturbed {
+		for range rand.NewPCG(w.yields.Add(1), 0).Uint64() % 4 {
+			runtime.Gosched()
+		}
+	}
 }
 
-// Trace is what has happened, as lines.
-func (w *World) Trace() string { return w.trace.String() }
+// TraceTo has the world write what happens to trace, as lines. That does not change the run.
+func (w *World) TraceTo(trace *strings.Builder) { w.trace = trace }
+
+// Note adds a line to the trace.
+func (w *World) Note(format string, args ...any) {
+	if w.trace == nil {
+		return
+	}
+	fmt.Fprintf(w.trace, "%d %v ", w.step, w.Now())
+	fmt.Fprintf(w.trace, format+"\n", args...)
+}
 
 // Tasks are what runs beside the steps: code that waits. Each is a goroutine, and the world lets them go on one at a time.
 // It implements raftstore.Tasks.
 type Tasks struct {
-	w    *World
-	name string
+	w     *World
+	name  string
+	ranks chan uint64 // see task.rank
 
 	mu      sync.Mutex
 	arrived []*task // since the last step, in no order
@@ -167,9 +213,36 @@ type task struct {
 	name  string
 	ctx   context.Context
 	ready func() bool
-	wake  chan struct{}
-	then  func() // instead of waking somebody
-	due   bool   // to be woken
+	wake  chan struct{} // closed to wake it; a value asks for its rank
+	then  func()        // instead of waking somebody
+	due   bool          // to be woken
+	ranks chan uint64   // has the answer; nil unless a goroutine calls wait
+}
+
+// wait blocks until the task is woken.
+func (k *task) wait() {
+	for range k.wake {
+		k.ranks <- goroutineID()
+	}
+}
+
+// rank orders the tasks of one name by the start of their goroutines, because the order of their arrival is up to the Go scheduler.
+// It is determined on demand, which takes a stack trace.
+func (k *task) rank() uint64 {
+	if k.ranks == nil {
+		return 0
+	}
+	k.wake <- struct{}{}
+	return <-k.ranks
+}
+
+// goroutineID identifies the calling goroutine. On one processor, IDs ascend in the order of the go statements.
+func goroutineID() (id uint64) {
+	var buf [64]byte
+	if _, err := fmt.Sscanf(string(buf[:runtime.Stack(buf[:], false)]), "goroutine %d", &id); err != nil {
+		panic(fmt.Errorf("raftsim: unknown format of stack traces: %w", err))
+	}
+	return id
 }
 
 func (k *task) goOn() {
@@ -182,7 +255,7 @@ func (k *task) goOn() {
 
 // NewTasks makes a group of tasks.
 func (w *World) NewTasks(name string) *Tasks {
-	t := &Tasks{w: w, name: name}
+	t := &Tasks{w: w, name: name, ranks: make(chan uint64)}
 	w.watch(t)
 	return t
 }
@@ -203,7 +276,7 @@ func Name(ctx context.Context) string {
 
 // Go implements raftstore.Tasks.
 func (t *Tasks) Go(f func()) {
-	k := t.arrive(context.Background(), func() bool { return true })
+	k := t.arrive(&task{ctx: context.Background(), ready: func() bool { return true }})
 	go func() {
 		<-k.wake
 		f()
@@ -211,23 +284,25 @@ func (t *Tasks) Go(f func()) {
 }
 
 // Await implements raftstore.Tasks.
-func (t *Tasks) Await(ctx context.Context, ready func() bool) { <-t.arrive(ctx, ready).wake }
+func (t *Tasks) Await(ctx context.Context, ready func() bool) {
+	t.w.yield()
+	t.arrive(&task{ctx: ctx, ready: ready, ranks: t.ranks}).wait()
+}
 
 // Then has f called by the world, in a step of its own, when ready says so; when the group is drained, only if it does so
 // then. f must not wait.
 func (t *Tasks) Then(name string, ready func() bool, f func()) {
-	t.arrive(WithName(context.Background(), name), ready).then = f
+	t.arrive(&task{ctx: WithName(context.Background(), name), ready: ready, then: f})
 }
 
 // Sleep has the calling task wait.
 func (t *Tasks) Sleep(ctx context.Context, d time.Duration) {
 	until := t.w.Now() + d
-	k := t.arrive(ctx, func() bool { return t.w.Now() >= until })
-	<-k.wake
+	t.Await(ctx, func() bool { return t.w.Now() >= until })
 }
 
-func (t *Tasks) arrive(ctx context.Context, ready func() bool) *task {
-	k := &task{name: Name(ctx), ctx: ctx, ready: ready, wake: make(chan struct{})}
+func (t *Tasks) arrive(k *task) *task {
+	k.name, k.wake = Name(k.ctx), make(chan struct{})
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed { // such as a request that waited for something else until then
@@ -256,7 +331,12 @@ func (t *Tasks) look() {
 
 // sort puts those that have arrived behind the others, in order.
 func (t *Tasks) sort() {
-	slices.SortStableFunc(t.arrived, func(a, b *task) int { return cmp.Compare(a.name, b.name) })
+	slices.SortStableFunc(t.arrived, func(a, b *task) int {
+		if a.name == b.name {
+			return cmp.Compare(a.rank(), b.rank())
+		}
+		return cmp.Compare(a.name, b.name)
+	})
 	t.waiting = append(t.waiting, t.arrived...)
 	t.arrived = nil
 }
@@ -279,6 +359,7 @@ func (t *Tasks) resume(k *task) {
 // use after that.
 func (t *Tasks) Drain() {
 	for {
+		t.w.bubble.Wait()
 		t.mu.Lock()
 		t.sort()
 		var k *task
@@ -290,7 +371,6 @@ func (t *Tasks) Drain() {
 			break
 		}
 		k.goOn()
-		t.w.bubble.Wait()
 	}
 	t.mu.Lock()
 	t.closed = true

@@ -50,10 +50,18 @@ func newClient(c *cluster, name string, tasks *raftsim.Tasks, rng *rand.Rand, le
 		cl.home = 1 + rng.Uint64N(uint64(c.machines))
 	}
 	cl.Client = kvclient.New(cl, cl, kvclient.Options{
-		Sleep: cl.sleep, Rand: func() float64 { return 0.5 }, Concurrency: 4, Logger: quiet,
+		Sleep: cl.sleep, Rand: func() float64 { return 0.5 }, Concurrency: 4, Logger: quiet, Slowdown: cl.slowdown,
 		LocalStore: kvclient.LocalStore{ID: cl.home, AwaitAcknowledged: cl.awaitAcknowledged, LockAndRead: cl.lockAndRead},
 	})
 	return cl
+}
+
+// slowdown is the overload factor of the client's process.
+func (cl *client) slowdown() int {
+	if cl.home == 0 {
+		return 1
+	}
+	return cl.c.Machines()[cl.home-1].Slowdown()
 }
 
 // Features hides the method of the embedded client, which would ask its placement driver. All features are active.
@@ -137,6 +145,7 @@ const (
 
 func (cl *client) fate() fate {
 	switch {
+	case cl.c.calm:
 	case cl.left == 0:
 		cl.dead = true
 		return deadBefore + fate(cl.rng.IntN(2))

@@ -63,6 +63,32 @@ func (wl *workload) outliveClockStep() error {
 	return errors.Join(held.Set([]byte("live"), []byte("v")), held.Commit(ctx))
 }
 
+// inheritLockAfterClockStep locks a key whose holder has died just before the clock was set back.
+func (wl *workload) inheritLockAfterClockStep() error {
+	lock := func(cl *client) (txn *kvclient.Txn, err error) {
+		for until := wl.c.w.Now() + 2*pessimisticTTL; ; {
+			if txn, err = lockKey(context.Background(), cl, "inherited"); err == nil || wl.c.w.Now() > until {
+				return txn, err
+			}
+			if err := cl.sleep(context.Background(), 100*time.Millisecond); err != nil {
+				return nil, err
+			}
+		}
+	}
+	dying, heir := wl.client("dying", nil, -1), wl.client("heir", nil, -1)
+	if _, err := lock(dying); err != nil {
+		return err
+	}
+	dying.dead = true
+	wl.c.links.skew -= time.Hour
+	txn, err := lock(heir)
+	if err != nil {
+		return fmt.Errorf("the lock of a dead client has not expired: %w", err)
+	}
+	txn.Rollback()
+	return nil
+}
+
 // lockKey begins a transaction that has locked a key.
 func lockKey(ctx context.Context, cl *client, key string) (*kvclient.Txn, error) {
 	txn, err := cl.BeginPessimistic(ctx)

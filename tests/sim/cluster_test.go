@@ -40,8 +40,11 @@ type cluster struct {
 	size
 	joined map[uint64]bool // stores that the placement driver knows
 	silent bool            // nothing gets to the placement driver, and nothing from it
+	calm   bool            // clients no longer die or lose requests
 	links  linkFaults
 	oracle uint64 // the store that shares its process with the placement driver
+
+	suspended bool // the operators of the placement driver are dropped
 }
 
 // node is what stands on a machine's store, from boot to crash.
@@ -86,7 +89,9 @@ func newCluster(w *raftsim.World, sz size) (*cluster, error) {
 	if err := c.startDriver(); err != nil {
 		return nil, err
 	}
-	first := &metapb.Region{Id: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}, Peers: []*metapb.Peer{{Id: 2, StoreId: 1}}}
+	first := &metapb.Region{
+		Id: 10 + w.Rand().Uint64N(90), RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}, Peers: []*metapb.Peer{{Id: 2, StoreId: 1}},
+	}
 	if err := c.pd.Bootstrap(ctx, meta(1), first); err != nil {
 		return nil, err
 	}
@@ -96,17 +101,15 @@ func newCluster(w *raftsim.World, sz size) (*cluster, error) {
 			return nil, err
 		}
 	}
-	if _, err := c.pd.AllocID(ctx, 100); err != nil { // among them those above
+	if _, err := c.pd.AllocID(ctx, 100+w.Rand().Uint32N(100)); err != nil { // among them those above
 		return nil, err
 	}
-	c.Cluster = raftsim.NewCluster(w, raftsim.Options{
-		Machines: sz.machines, Raft: raftstore.Config{
-			TableBytesMin:  1 + w.Fork().IntN(300), // many writes become tables
-			HibernateAfter: 300 * time.Millisecond, TickInterval: 50 * time.Millisecond, HousekeepInterval: 200 * time.Millisecond, PlacementInterval: time.Second,
-			LogKeepBytes: 8 << 10, LogBytesMax: 16 << 10,
-		},
-		Deps: c.deps, Booted: c.booted, Crashed: c.crashed,
-	})
+	cfg := raftsim.RandomConfig(w.Rand(), 16<<10)
+	cfg.PlacementInterval = time.Second
+	if n := 1 + w.Rand().IntN(600); n <= 300 || sz.columns != nil {
+		cfg.TableBytesMin = n // many writes become tables; the other seeds have the limit of production
+	}
+	c.Cluster = raftsim.NewCluster(w, raftsim.Options{Machines: sz.machines, Raft: cfg, Deps: c.deps, Booted: c.booted, Crashed: c.crashed})
 	every := func(d time.Duration) func() time.Duration { return func() time.Duration { return d } }
 	w.Every(every(time.Second), c.tick)
 	return c, c.Start(first)
@@ -151,7 +154,7 @@ func (c *cluster) tick() {
 }
 
 func (c *cluster) order(n *node, o *pdpb.RegionHeartbeatResponse) {
-	if n != nil && o != nil && !c.lacksDriver(n.m.ID) {
+	if n != nil && o != nil && !c.suspended && !c.lacksDriver(n.m.ID) {
 		c.w.After(c.w.Delay(), func() {
 			if n.ctx.Err() == nil {
 				n.m.Raft.Operator(o)
@@ -343,6 +346,7 @@ func (c *cluster) mischief() raftsim.Mischief {
 	return raftsim.Mischief{
 		Replicas: c.replicas, RegionsMax: c.regions, Pause: 1500 * time.Millisecond,
 		Silence:  func(silent bool) { c.silent = silent },
+		Suspend:  func(suspended bool) { c.suspended = suspended },
 		SplitKey: func(rng *rand.Rand) []byte { return encoded(anyKey(rng)) },
 		NewPeer: func() uint64 {
 			id, err := c.pd.AllocID(context.Background(), 1)

@@ -84,6 +84,7 @@ func (wl *tableWorkload) run() error {
 }
 
 // torment runs the usual chaos, with more splits and with clean restarts, after a calm start in which the replicas are built.
+// Then it checks progress.
 func (wl *tableWorkload) torment() error {
 	c, w := wl.c, wl.c.w
 	wait := func(d time.Duration) error {
@@ -109,7 +110,13 @@ func (wl *tableWorkload) torment() error {
 	err := wait(chaos)
 	over = true
 	end()
-	return err
+	if err != nil {
+		return err
+	}
+	return wl.checkProgress(mischief, func() func() bool {
+		before := wl.counts.commits
+		return func() bool { return wl.counts.commits > before }
+	})
 }
 
 // await runs f as the only task.

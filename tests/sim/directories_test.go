@@ -27,14 +27,13 @@ func TestDirectories(t *testing.T) {
 	eachSeed(t, runDirectories)
 }
 
-// TestDirectoriesAfterClockSteps runs seeds whose last reads meet the lock of a dead client after the clock was set back.
+// TestDirectoriesAfterClockSteps sets the clock back after faults that include older states of the placement driver. The lock of a
+// dead client must still expire.
 func TestDirectoriesAfterClockSteps(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
 	}
-	for _, n := range []uint64{65, 67} {
-		t.Run(fmt.Sprint(n), func(t *testing.T) { runSeed(t, n, runDirectories) })
-	}
+	eachOfSeeds(t, max(*seeds/8, 1), func(w *raftsim.World) error { return runDirectoriesWith(w, true) })
 }
 
 // directories runs package admission for each store, and injects the faults.
@@ -71,7 +70,9 @@ func newDirectories(w *raftsim.World) *directories {
 
 const members, spares = 4, 2
 
-func runDirectories(w *raftsim.World) error {
+func runDirectories(w *raftsim.World) error { return runDirectoriesWith(w, false) }
+
+func runDirectoriesWith(w *raftsim.World, clockStep bool) error {
 	d := newDirectories(w)
 	c, err := newCluster(w, size{
 		machines: members + spares, joined: members, replicas: 3, regions: 8, down: storeDown, watcher: d, gate: d.gate,
@@ -84,7 +85,7 @@ func runDirectories(w *raftsim.World) error {
 		d.spares = append(d.spares, m)
 	}
 	acts := []func(*raftsim.Machine){d.copy, d.copy, d.startStale, d.startStale, d.startDuplicate, d.startEmpty}
-	if d.rng.IntN(3) == 0 {
+	if d.rng.IntN(3) == 0 || clockStep {
 		acts[len(acts)-1] = d.restoreDriver
 	}
 	over := false
@@ -93,14 +94,18 @@ func runDirectories(w *raftsim.World) error {
 			acts[d.rng.IntN(len(acts))](m)
 		}
 	})
+	wl := newWorkload(c)
 	calm := func() {
 		over = true
+		if clockStep {
+			wl.task(func() { w.Fail(wl.inheritLockAfterClockStep()) })
+		}
 		for _, m := range d.spares {
 			c.joined[m.ID] = true
 			m.PowerOn(raftsim.EmptyImage())
 		}
 	}
-	return runChaos(c, calm, d.checkReplicas)
+	return wl.runChaos(calm, d.checkReplicas)
 }
 
 func (d *directories) describe(id uint64) *metapb.Store {

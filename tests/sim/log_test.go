@@ -48,7 +48,9 @@ func runLog(w *raftsim.World) error {
 	var end context.CancelFunc
 	l.ctx, end = context.WithCancel(context.Background())
 	l.begin()
-	err = runChaos(c, func() { l.wl.stop = true }, l.finished)
+	wl := newWorkload(c)
+	l.wl.tasks.Then("end of the writers", func() bool { return wl.stop }, func() { l.wl.stop = true })
+	err = wl.runChaos(func() {}, l.finished)
 	end()
 	return errors.Join(err, l.wl.quit())
 }
@@ -113,7 +115,7 @@ func (l *logSim) begin() {
 func (l *logSim) split(rng *rand.Rand) {
 	led := l.c.Led()
 	l.replicated = l.replicated || len(led) == 1 && len(led[0].Region.Peers) == l.c.replicas
-	if !l.replicated || len(led) == 0 || len(led) >= l.c.regions || l.wl.stop {
+	if !l.replicated || len(led) == 0 || len(led) >= l.c.regions || l.c.calm {
 		return
 	}
 	key := rowKey(rng.Int64N(shared))

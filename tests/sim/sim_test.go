@@ -60,7 +60,7 @@ func eachOfSeeds(t *testing.T, count uint64, run func(*raftsim.World) error) {
 	}
 }
 
-// TestSameSeedSameRun shows that the seeds of each simulation replay.
+// TestSameSeedSameRun shows that the seeds of each simulation replay, however their goroutines are scheduled.
 func TestSameSeedSameRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow")
@@ -76,7 +76,11 @@ func TestSameSeedSameRun(t *testing.T) {
 		for n := range *same {
 			n += 1_000_001 // seeds that the other tests do not have
 			t.Run(fmt.Sprint(name, "/", n), func(t *testing.T) {
-				require.Empty(t, firstDifference(runSeed(t, n, run), runSeed(t, n, run)))
+				perturbed := func(w *raftsim.World) error {
+					w.Perturb()
+					return run(w)
+				}
+				require.Empty(t, firstDifference(traceSeed(t, n, run), traceSeed(t, n, perturbed)))
 			})
 		}
 	}
@@ -93,28 +97,44 @@ func firstDifference(a, b string) string {
 	return strings.TrimPrefix(a, b) + strings.TrimPrefix(b, a)
 }
 
-// runSeed runs a seed in a bubble of its own, with raft's own chance from it too, and returns its trace.
-func runSeed(t *testing.T, n uint64, run func(*raftsim.World) error) (trace string) {
+// runSeed runs a seed, and prints its trace if it is being replayed.
+func runSeed(t *testing.T, n uint64, run func(*raftsim.World) error) {
+	var trace *strings.Builder
+	if *seed != 0 {
+		trace = new(strings.Builder)
+	}
+	runInBubble(t, n, trace, run)
+}
+
+// traceSeed runs a seed and returns its trace.
+func traceSeed(t *testing.T, n uint64, run func(*raftsim.World) error) string {
+	var trace strings.Builder
+	runInBubble(t, n, &trace, run)
+	return trace.String()
+}
+
+// runInBubble runs a seed in a bubble of its own, with raft's own chance from it too. trace may be nil.
+func runInBubble(t *testing.T, n uint64, trace *strings.Builder, run func(*raftsim.World) error) {
 	cryptotest.SetGlobalRandom(t, n)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(t *testing.T) {
 		w := raftsim.NewWorld(n, raftsim.Bubble{Wait: synctest.Wait, Sleep: time.Sleep, Now: time.Now})
+		w.TraceTo(trace)
 		defer func() {
+			if *seed != 0 {
+				fmt.Print(trace)
+			}
 			if err := recover(); err != nil {
-				fmt.Printf("%sseed %d panics; to replay it: make sim-txn SEED=%d\n", w.Trace(), n, n)
+				fmt.Printf("seed %d panics; to replay it: make sim-txn SEED=%d\n", n, n)
 				panic(err)
 			}
 		}()
 		err := run(w)
-		if trace = w.Trace(); *seed != 0 {
-			t.Log(trace)
-		}
 		require.NoError(t, err, "seed %d; to replay it: make sim-txn SEED=%d", n, n)
 	})
-	return trace
 }
 
-const chaos = 15 * time.Second
+const chaos = 12 * time.Second
 
 func run(w *raftsim.World) error {
 	sz := size{machines: machines, joined: machines, replicas: 3, regions: 6}
@@ -128,7 +148,8 @@ func run(w *raftsim.World) error {
 	return runChaos(c, func() {}, func() error { return nil })
 }
 
-// runChaos has clients write while the cluster suffers, until after calm is called. In the end all has to be there, and placed to be nil.
+// runChaos has clients write while the cluster suffers, and after calm is called while it must make progress. In the end all has to
+// be there, and placed to be nil.
 func runChaos(c *cluster, calm func(), placed func() error) error {
 	return newWorkload(c).runChaos(calm, placed)
 }
@@ -158,6 +179,11 @@ func (wl *workload) runChaos(calm func(), placed func() error) (err error) {
 	end()
 	repairLinks()
 	calm()
+	if c.omitted == "" { // other runs only look for an anomaly
+		if err := wl.checkProgress(c.mischief(), wl.writeEverywhere); err != nil {
+			return err
+		}
+	}
 	wl.stop = true
 	if err := w.Run("the writers", 5*time.Minute, wl.done); err != nil {
 		return err
@@ -166,12 +192,11 @@ func (wl *workload) runChaos(calm func(), placed func() error) (err error) {
 	if err := w.Run("the last look", 5*time.Minute, wl.done); err != nil {
 		return err
 	}
-	var missing error
-	if err := w.Run("replicas at their places", evenWithin, func() bool { missing = placed(); return missing == nil }); err != nil {
-		return fmt.Errorf("%w: %w", err, missing)
+	if err := w.Await("replicas at their places", evenWithin, placed); err != nil {
+		return err
 	}
-	if err := w.Run("replicas to agree", time.Minute, func() bool { missing = c.Agree(); return missing == nil }); err != nil {
-		return fmt.Errorf("%w: %w", err, missing)
+	if err := w.Await("replicas to agree", time.Minute, c.Agree); err != nil {
+		return err
 	}
 	return listappend.Check(wl.history)
 }
