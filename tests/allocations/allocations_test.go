@@ -33,11 +33,11 @@ func TestMain(m *testing.M) {
 }
 
 const (
-	// A workload runs in rounds, and the round with the fewest allocations counts. The others include the planning of its statements,
-	// and background work of the cluster.
-	rounds, roundSize = 12, 10
-	profileSize       = 100
-	transactionsMax   = rounds*roundSize + profileSize
+	// Each transaction is measured alone, and the one with the fewest allocations counts. Others include the planning of statements
+	// or background work of the cluster. On a slow machine, that would be true of every longer interval.
+	measured        = 120
+	profileSize     = 100
+	transactionsMax = measured + profileSize
 )
 
 func TestAllocations(t *testing.T) {
@@ -46,12 +46,12 @@ func TestAllocations(t *testing.T) {
 	for _, w := range []struct {
 		name        string
 		transaction func(c *client, n int)
-		objectsMax  float64 // about a tenth above the count on a busy machine
+		objectsMax  float64 // about a tenth above the count
 	}{
-		{"point_select", pointSelect, 12},
+		{"point_select", pointSelect, 10},
 		{"read_only", readOnly, 555},
-		{"write_only", writeOnly, 138},
-		{"new_order", newOrder, 975},
+		{"write_only", writeOnly, 118},
+		{"new_order", newOrder, 900},
 		{"triggers", triggeredRows, 420},
 	} {
 		t.Run(w.name, func(t *testing.T) {
@@ -67,18 +67,16 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-// leastAllocations returns what the process allocates for each call of transaction, in the best round.
+// leastAllocations returns the least that the process allocates during a call of transaction.
 func leastAllocations(transaction func()) (objects, bytes float64) {
 	objects, bytes = math.Inf(1), math.Inf(1)
 	var before, after runtime.MemStats
-	for range rounds {
+	for range measured {
 		runtime.ReadMemStats(&before)
-		for range roundSize {
-			transaction()
-		}
+		transaction()
 		runtime.ReadMemStats(&after)
-		objects = min(objects, float64(after.Mallocs-before.Mallocs)/roundSize)
-		bytes = min(bytes, float64(after.TotalAlloc-before.TotalAlloc)/roundSize)
+		objects = min(objects, float64(after.Mallocs-before.Mallocs))
+		bytes = min(bytes, float64(after.TotalAlloc-before.TotalAlloc))
 	}
 	return objects, bytes
 }
