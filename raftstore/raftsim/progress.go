@@ -139,7 +139,7 @@ func (c *Cluster) awaitMerge(o Mischief) error {
 		o.Suspend = func(bool) {}
 	}
 	defer o.Suspend(false)
-	var boundary []byte
+	var boundary, splitKey []byte
 	side := c.w.rng.IntN(2)
 	return c.pursue("a merge", func(led []raftstore.RegionStatus) error {
 		i, remains := regionAt(led, boundary)
@@ -150,10 +150,11 @@ func (c *Cluster) awaitMerge(o Mischief) error {
 		if !mergeable(i) {
 			order := c.w.rng.Perm(len(led))
 			found := slices.IndexFunc(order, mergeable)
-			if o.Suspend(found >= 0); found < 0 {
-				c.splitAt(led, o.SplitKey(c.w.rng))
+			if found < 0 {
+				splitKey = c.splitForMerge(led, splitKey, o)
 				return errors.New("no neighbours are on the same stores")
 			}
+			o.Suspend(true)
 			i = order[found]
 			boundary = led[i].Region.StartKey
 		}
@@ -161,6 +162,18 @@ func (c *Cluster) awaitMerge(o Mischief) error {
 		c.give(source, "merge", c.mergeOrder(source.Region, target.Region))
 		return fmt.Errorf("region %d is not merged into %d", source.Region.Id, target.Region.Id)
 	})
+}
+
+// splitForMerge makes two neighbours on the same stores. It returns the key for the next call, which is another one if this
+// does not lie within a region of voters.
+func (c *Cluster) splitForMerge(led []raftstore.RegionStatus, key []byte, o Mischief) []byte {
+	i, taken := regionAt(led, key)
+	fits := !taken && haveSameVoters(led[i].Region, led[i].Region)
+	if o.Suspend(fits); !fits {
+		return o.SplitKey(c.w.rng)
+	}
+	c.splitAt(led, key)
+	return key
 }
 
 func haveSameVoters(a, b *metapb.Region) bool {

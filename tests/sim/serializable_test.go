@@ -24,6 +24,9 @@ func TestSerializable(t *testing.T) {
 
 // TestSnapshotIsolationHasWriteSkew shows that the workload and the checker of TestSerializable can find an anomaly.
 func TestSnapshotIsolationHasWriteSkew(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
 	var found *listappend.Anomaly
 	runSeed(t, 1, func(w *raftsim.World) error {
 		if err := runSets(w, false); !errors.As(err, &found) {
