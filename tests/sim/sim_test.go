@@ -134,7 +134,7 @@ func runInBubble(t *testing.T, n uint64, trace *strings.Builder, run func(*rafts
 	})
 }
 
-const chaos = 12 * time.Second
+const chaos = 15 * time.Second
 
 func run(w *raftsim.World) error {
 	sz := size{machines: machines, joined: machines, replicas: 3, regions: 6}
