@@ -123,7 +123,15 @@ func (r *Reader) transactionForGets(ctx context.Context) (*transaction.Transacti
 
 // checkSchemaTS is the last check before a read: it fails if the data at the read timestamp does not match the definition.
 func (r *Reader) checkSchemaTS(def *schema.Table) error {
-	if txn := r.State.Current(); txn != nil && txn.ReadTS() < def.SchemaTS {
+	txn := r.State.Current()
+	if txn == nil || txn.ReadTS() >= def.SchemaTS {
+		return nil
+	}
+	// A deferred snapshot may be older than DDL that ended before the transaction began.
+	if err := txn.EnsureSnapshot(r.Context); err != nil {
+		return err
+	}
+	if txn.ReadTS() < def.SchemaTS {
 		return sqlerr.New(mysql.ErrTableDefChanged)
 	}
 	return nil
