@@ -42,8 +42,8 @@ type Server struct {
 	args   []string
 }
 
-// Start starts a cluster, and waits until its regions have all replicas. When the test ends, its clients must have disconnected, and
-// all processes must be running and return to the level of resources that they have now.
+// Start starts a cluster, and waits until its regions have all replicas. When the test ends, its clients must have disconnected,
+// and all processes must be running and return to the level of resources that they have now.
 func Start(t *testing.T, config Config) *Cluster {
 	t.Helper()
 	c, offset := &Cluster{Config: config}, ports.Offset(t)

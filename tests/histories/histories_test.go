@@ -52,7 +52,8 @@ func TestHistories(t *testing.T) {
 		excluded, err = regexp.Compile(*without)
 		require.NoError(t, err)
 	}
-	suite := deployment.Suite{First: *firstSeed, Seeds: *seeds, Sufficient: defaultSeeds * defaultSteps / max(1, min(*steps, defaultSteps))}
+	sufficient := defaultSeeds * defaultSteps / max(1, min(*steps, defaultSteps))
+	suite := deployment.Suite{First: *firstSeed, Seeds: *seeds, Sufficient: sufficient}
 	if testing.Short() {
 		suite.Seeds = 1
 	}

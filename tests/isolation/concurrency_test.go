@@ -15,7 +15,7 @@ import (
 )
 
 // testConcurrency runs scripts of several sessions, in databases of their own. The block "sql a" runs statements in session
-// a, "start a" starts one and tells whether it "waits" for a lock or is done, "join a" tells what came of it. Sessions
+// a, "start a" starts one and reports whether it "waits" for a lock or is done, "join a" reports what came of it. Sessions
 // come with their first block. The judge is not asked about blocks with "ours" behind the name.
 func testConcurrency(t *testing.T, at *site) {
 	paths, err := filepath.Glob("../../testdata/sql/concurrency/*.sql")

@@ -32,6 +32,7 @@ var groups = []struct {
 }{
 	{"levels", testLevels}, {"row locks", testRowLocks}, {"deadlocks", testDeadlocksOfSharedRowLocks},
 	{"data_locks", testDataLocks}, {"unique keys", testLocksByUniqueKey}, {"concurrency", testConcurrency},
+	{"locks after DDL", testLocksAfterDDL},
 }
 
 func TestIsolation(t *testing.T) {
@@ -53,6 +54,8 @@ func TestIsolation(t *testing.T) {
 		s := &site{seed: seed, collation: c.Collation()}
 		for _, server := range c.Servers {
 			s.servers = append(s.servers, server.DB)
+			_, err := server.DB.Exec("SET GLOBAL tidb_enable_auto_analyze = OFF") // plans decide what is locked and validated
+			require.NoError(t, err)
 		}
 		s.resetDatabase(t)
 		for _, g := range groups {
@@ -83,7 +86,7 @@ func (s *site) connect(t *testing.T, n int) *sql.Conn {
 	conn, err := s.servers[(first+uint64(n))%uint64(len(s.servers))].Conn(t.Context())
 	require.NoError(t, err)
 	t.Cleanup(func() {
-		_, err := conn.ExecContext(context.Background(), "ROLLBACK") // a disconnection may release the locks after the next script has begun
+		_, err := conn.ExecContext(context.Background(), "ROLLBACK") // a disconnection releases locks only later
 		require.NoError(t, errors.Join(err, conn.Close()))
 	})
 	do(t, conn, "USE script", "SET NAMES utf8mb4 COLLATE "+s.collation)

@@ -11,6 +11,8 @@ import (
 //
 // The first cases are the anomalies of Kleppmann's Hermitage. Below SERIALIZABLE their outcomes are MySQL's. Where MySQL makes a
 // writer wait for a gap lock, the reader fails with error 1213 instead.
+//
+// A transaction validates what its plan reads, so the case of a LIMIT names its index.
 const isolationCases = `
 # G0 write cycles
 a update t set v = 11 where id = 1 => ok 1
@@ -141,7 +143,7 @@ x select v from t order by id => rows 12 22
 
 # only the rows up to a LIMIT are read
 x insert into t with recursive n (i) as (select 3 union all select i + 1 from n where i < 500) select i, i, i from n => ok 498
-a select id from t order by k limit 1 for update => rows 1
+a select id from t force index (k) order by k limit 1 for update => rows 1
 b select id from t where id > 400 order by id desc limit 1 for update => rows 500
 x insert into t values (600, 0, 600) => ok 1
 a delete from t where id = 1 => ok 1

@@ -285,3 +285,15 @@ func testLocksByUniqueKey(t *testing.T, s *site) {
 		}
 	}
 }
+
+// A transaction that begins after DDL can lock a row of the table, although its node has kept a timestamp from before the DDL.
+func testLocksAfterDDL(t *testing.T, s *site) {
+	r := s.newScript(t)
+	do(t, r.admin, "create table altered (id int primary key, v int)", "insert into altered values (1, 0)")
+	for _, name := range []string{"a", "b", "x"} {
+		c := r.conn(name)
+		do(t, c.Conn, "begin", "update altered set v = v + 1 where id = 1", "commit", "alter table altered add key (v)", "begin")
+		r.step(c, "select id from altered where id = 1 for update", "rows 1")
+		do(t, c.Conn, "commit")
+	}
+}

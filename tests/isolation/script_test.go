@@ -59,11 +59,12 @@ func (r script) conn(name string) *session {
 	return r.conns[name]
 }
 
-var definition = regexp.MustCompile(`^(create|alter|drop|rename) `)
+// lasting matches the statements whose effect outlasts the rows: DDL, and large inserts, which change estimates and thus plans.
+var lasting = regexp.MustCompile(`^(create|alter|drop|rename) |with recursive`)
 
 // step runs a statement and checks its outcome. If statement is empty, it checks the outcome of the connection's waiting statement.
 func (r script) step(c *session, statement, want string) {
-	if definition.MatchString(statement) {
+	if lasting.MatchString(statement) {
 		r.site.created = nil
 	}
 	if statement != "" {

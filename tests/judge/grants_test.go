@@ -90,7 +90,6 @@ func (c *grantComparison) regrant(g *sqlgen.Generator) {
 	}
 	for _, site := range []*grantSite{c.ours, c.twin, c.oracle} {
 		if site != nil {
-			site.run(sqlgen.Analyze(c.tables[2:]))
 			site.grant(c.tables, c.grants)
 		}
 	}
@@ -195,7 +194,7 @@ func (s *grantSite) run(statements ...string) {
 	require.NoError(s.t, s.root.exec(s.t.Context(), statements...))
 }
 
-// grant replaces the account's privileges, and connects it again.
+// grant replaces the account's privileges, renews the statistics, and connects the account to the next server.
 func (s *grantSite) grant(tables []sqlgen.Table, grants []tableGrants) {
 	to := " TO " + s.name
 	s.run("REVOKE ALL PRIVILEGES, GRANT OPTION FROM "+s.name, "GRANT EXECUTE ON "+s.name+".*"+to)
@@ -208,13 +207,20 @@ func (s *grantSite) grant(tables []sqlgen.Table, grants []tableGrants) {
 		}
 	}
 	s.logins++
+	// Other servers than the one that collects statistics load them seconds later.
+	beside := open(s.t, "root", s.at[s.logins%len(s.at)])
+	require.NoError(s.t, beside.exec(s.t.Context(), "USE "+s.name, sqlgen.Analyze(tables[2:])))
+	beside.disconnect()
 	cfg := s.at.login(s.t, s.logins, s.name, s.name)
 	cfg.Collation = s.collation
 	if s.user != nil {
-		_ = s.user.conn.Raw(func(any) error { return driver.ErrBadConn }) // closes the connection instead of pooling it
+		s.user.disconnect()
 	}
 	s.user = open(s.t, "user", cfg.FormatDSN())
 }
+
+// disconnect closes the connection instead of pooling it.
+func (s *server) disconnect() { _ = s.conn.Raw(func(any) error { return driver.ErrBadConn }) }
 
 // observe runs a part of a statement as the account. It returns the rows or the error, then the warnings, without the site's name.
 func (s *grantSite) observe(of sqlgen.Statement, text string) (seen []string, code uint16) {

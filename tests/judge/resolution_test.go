@@ -56,6 +56,11 @@ func runResolution(t *testing.T, at gateways, lines []string, scree bool) (out [
 			}
 			servers["user"] = open(t, "user", at.login(t, n, "priv_user", "priv_r").FormatDSN())
 		default:
+			if who == "root" && strings.HasPrefix(text, "ANALYZE") { // the other servers would load the statistics seconds later
+				for _, dsn := range at[1:] {
+					require.NoError(t, open(t, "root", dsn).exec(t.Context(), "USE priv_r", text))
+				}
+			}
 			line = strings.TrimSuffix(statement+" => "+outcome(t, servers[who].conn, text), " => ")
 		}
 		out = append(out, line)

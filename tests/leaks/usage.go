@@ -68,7 +68,7 @@ func (u usage) addGoroutines(profile string) error {
 	return nil
 }
 
-// serial matches the part of a name that tells files of one kind apart.
+// serial matches the part of a name that distinguishes files of one kind.
 var serial = regexp.MustCompile(`[0-9a-f]{8,}|\d+`)
 
 // addDescriptors counts open files, on Linux only. It omits SSTables and columnar files, which stay open while they hold data.
