@@ -75,6 +75,8 @@ func loseDiskDuringUpgrade(t *testing.T, old string) {
 	for i, port := range []int{2379, 20180, 10080} {
 		awaitMayStop(t, c.addr(port, i))
 	}
+	mustExec(t, nodes[0].open(t), "CREATE TABLE a (v INT)", "CREATE USER app",
+		"CREATE DEFINER = app TRIGGER stamp BEFORE INSERT ON a FOR EACH ROW SET NEW.v = 1")
 	nodes[2].kill(t)
 	require.Eventually(t, func() bool { // during an election, the refusal has another reason
 		_, stderr, code := scree(t, "ctl", "can-stop", c.addr(10080, 0))
@@ -86,6 +88,8 @@ func loseDiskDuringUpgrade(t *testing.T, old string) {
 	stdout, stderr, code := scree(t, "ctl", "ready", "tidb", c.addr(10080, 2))
 	require.NotZero(t, code)
 	require.Contains(t, stdout+stderr, "scree ctl remove-member "+c.addr(2379, 2))
+	stdout, stderr, _ = scree(t, "ctl", "upgrade", "--pd", c.addr(2379, 0))
+	require.Contains(t, stdout+stderr, `trigger "stamp"`, "the new gateway checks triggers while an old placement driver leads")
 	ctl(t, nodes[0], "remove-member", c.addr(2379, 2))
 	require.Eventually(t, func() bool {
 		_, _, code := scree(t, "ctl", "ready", "tidb", c.addr(10080, 2))

@@ -17,6 +17,9 @@ import (
 // the triggers that can fail.
 func (a *Admin) Upgrade(ctx context.Context) (*Table, error) {
 	u, err := a.PD.Upgrade(ctx)
+	if errors.Is(err, pdclient.ErrOldRelease) { // nodes upgrade their gateways before the leading placement driver
+		a.notifyOfTriggers(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -27,6 +30,11 @@ func (a *Admin) Upgrade(ctx context.Context) (*Table, error) {
 		}
 		a.Notify("to activate the features, " + feature.FinalizeHint)
 	}
+	a.notifyOfTriggers(ctx)
+	return upgradeTable(u), nil
+}
+
+func (a *Admin) notifyOfTriggers(ctx context.Context) {
 	failures, err := a.failingTriggers(ctx)
 	if err != nil { // which is normal until a gateway is upgraded
 		a.Notify("triggers are not checked: " + err.Error())
@@ -34,7 +42,6 @@ func (a *Admin) Upgrade(ctx context.Context) (*Table, error) {
 	for _, f := range failures {
 		a.Notify(fmt.Sprintf("trigger %q of table %q can fail with error %d: %s", f.Trigger, f.Database+"."+f.Table, f.Code, f.Message))
 	}
-	return upgradeTable(u), nil
 }
 
 // triggerFailure is an item of a gateway's /debug/triggers.
