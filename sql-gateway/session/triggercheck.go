@@ -3,6 +3,9 @@ package session
 import (
 	"context"
 	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
@@ -31,10 +34,11 @@ func (g *Gateway) CheckTriggers(ctx context.Context) ([]TriggerFailure, error) {
 	session := g.NewInternal()
 	defer session.Close()
 	session.s.unrestricted = g.SkipGrantTables
-	c, failures := triggerCheck{ctx, session.s}, []TriggerFailure{}
+	c, failures := triggerCheck{ctx, session.s, map[[2]string]bool{}}, []TriggerFailure{}
 	for entry := range g.Catalog.Current().StoredEntries() {
 		t := entry.Table()
 		for _, tr := range t.Triggers {
+			clear(c.temporary)
 			change := c.s.internalExecution(ctx)
 			change.uses = []privilege.Use{{DB: t.DB, Table: t.Name, Writes: true}}
 			if err := c.inside(change, func() error { return c.trigger(t, tr) }); err != nil {
@@ -53,6 +57,12 @@ func (g *Gateway) CheckTriggers(ctx context.Context) ([]TriggerFailure, error) {
 type triggerCheck struct {
 	ctx context.Context
 	s   *Session
+	// temporary has the temporary tables that the trigger would have created so far; see temporaryKey.
+	temporary map[[2]string]bool
+}
+
+func temporaryKey(db, table string) [2]string {
+	return [2]string{strings.ToLower(db), strings.ToLower(table)}
 }
 
 var _ interpreter.Checker = triggerCheck{}
@@ -126,6 +136,12 @@ func (c triggerCheck) SQL(q *program.SQL, args []interpreter.Value) error {
 	}
 	e := c.s.newExecution(c.ctx, st, new(measurement), nil, 1)
 	binding := e.unlockedContext()
+	binding.IsPrivate = func(db, table string) bool { return c.temporary[temporaryKey(db, table)] }
+	if create, ok := node.(*ast.CreateTableStmt); ok && create.TemporaryKeyword == ast.TemporaryLocal {
+		use, err := binding.AuthorizePermanent(create.Table, privilege.Use{})
+		c.temporary[temporaryKey(use.DB, use.Table)] = err == nil
+		return err
+	}
 	binding.KeepsLocks = true // a trigger is always in a transaction
 	effects, err := bind.DryRun(binding, st.syntax())
 	// Other errors may be due to the NULLs in place of variables, or to the lack of the caller's temporary tables.

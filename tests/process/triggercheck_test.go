@@ -21,6 +21,10 @@ var triggerCases = []struct{ code, revoked, body, setup string }{
 	{body: "INSERT INTO u# VALUES (2, DEFAULT)", setup: "CREATE TRIGGER other# AFTER DELETE ON u# FOR EACH ROW DELETE FROM t#"},
 	{body: "SET NEW.v = f#()", setup: "CREATE FUNCTION f#() RETURNS INT BEGIN INSERT INTO closed.log VALUES (1); RETURN 1; END"},
 	{body: "CALL p#(0)", setup: "CREATE PROCEDURE p#(n INT) IF n > 0 THEN CALL p#(n - 1); END IF"},
+	{revoked: "INSERT", body: "BEGIN CREATE TEMPORARY TABLE own# (i INT); INSERT INTO own# VALUES (1); END"},
+	{revoked: "DROP", body: "BEGIN CREATE TEMPORARY TABLE own# (i INT); DROP TEMPORARY TABLE own#; END"},
+	{body: "BEGIN CREATE TEMPORARY TABLE closed.o# (i INT); INSERT closed.o# VALUES (1); END",
+		setup: "GRANT CREATE TEMPORARY TABLES ON closed.* TO app#"},
 	{revoked: "SELECT", body: "CALL p#(NEW.v)", setup: "CREATE PROCEDURE p#(OUT n INT) SET n = 1"},
 
 	{code: "1142", revoked: "TRIGGER", body: "SET NEW.v = 1"},
@@ -40,6 +44,7 @@ var triggerCases = []struct{ code, revoked, body, setup string }{
 	{code: "1442", body: "INSERT INTO u# VALUES (2, (SELECT MAX(v) FROM t# FOR UPDATE))"},
 	{code: "1442", body: "IF NEW.id < 0 THEN SET @a = 1; ELSE UPDATE v# SET v = 1; END IF"},
 	{code: "1442", body: "SET NEW.v = f#()", setup: "CREATE FUNCTION f#() RETURNS INT RETURN (SELECT SUM(v) FROM t# FOR UPDATE)"},
+	{code: "1442", revoked: "INSERT", body: "BEGIN CREATE TEMPORARY TABLE o# (i INT); INSERT o# VALUES (1); DELETE FROM t#; END"},
 	{code: "1442", body: "DELETE FROM u#", setup: "CREATE TRIGGER other# AFTER DELETE ON u# FOR EACH ROW DELETE FROM t#"},
 }
 
