@@ -15,7 +15,7 @@ func (e *execution) begin() error {
 	if err := e.confirmEnclosing(); err != nil {
 		return err
 	}
-	e.fresh, e.rerunnable = txn.Current() == nil, e.isRerunnable()
+	e.reads.Access, e.rerunnable = txn.NewAccess(e.reads.Intent), e.isRerunnable()
 	switch e.effect {
 	case effect.WritesRows:
 		if err := txn.CheckWrite(); err != nil {
@@ -28,10 +28,10 @@ func (e *execution) begin() error {
 	case effect.DefinesSchema:
 		return txn.CheckSnapshot()
 	}
-	if err := txn.Current().BeginStatement(e.ctx); err != nil {
-		return err
+	if txn.AwaitsFirstQuery() { // the search of the syntax tree is needless otherwise
+		e.reads.Intent = e.intentOfSyntax()
 	}
-	if err := e.renewSnapshot(); err != nil {
+	if err := txn.BeginStatement(e.ctx, e.reads.Intent); err != nil {
 		return err
 	}
 	return (staleRead{e}).open()
@@ -54,36 +54,13 @@ func (e *execution) open() (err error) {
 	return nil
 }
 
-// As in MySQL, REPEATABLE READ takes its snapshot at the first plain query, so that it includes the commits of those whose locks
-// the transaction has waited for. A statement that fixes the snapshot has therefore renewed it. Whether a query is plain is known
-// only from its plan, but planning may read rows too. So a locking clause postpones the decision.
-
-// renewSnapshot moves the snapshot of an open pessimistic transaction to the present, if the statement may be its first plain
-// query.
-func (e *execution) renewSnapshot() error {
-	state, txn := e.s.txn, e.s.txn.Current()
-	if state.Inner() || !state.MultiStatement() || txn != nil && !state.CanRenewSnapshot() {
-		return nil
+// intentOfSyntax returns the intent of a statement other than DML before it is planned.
+func (e *execution) intentOfSyntax() transaction.Intent {
+	switch {
+	case e.effect != effect.ReadsRows && !astutil.Contains(e.node, func(*ast.SubqueryExpr) bool { return true }):
+		return transaction.Incidental
+	case e.changesOrLocks():
+		return transaction.Unsettled
 	}
-	reads := e.effect == effect.ReadsRows || astutil.Contains(e.node, func(*ast.SubqueryExpr) bool { return true })
-	if e.reads.MayLock = reads && e.changesOrLocks(); !reads || e.reads.MayLock {
-		return nil
-	}
-	return e.renewOpenSnapshot()
-}
-
-// settleSnapshot treats a query as plain if its locking clause has turned out to lock nothing.
-func (e *execution) settleSnapshot(p *plan) error {
-	if !e.reads.MayLock || p != nil && p.locks() {
-		return nil
-	}
-	e.reads.MayLock = false
-	return e.renewOpenSnapshot()
-}
-
-func (e *execution) renewOpenSnapshot() error {
-	if txn := e.s.txn.Current(); txn == nil || !txn.Pessimistic || txn.ReadsCommitted() || !e.s.txn.CanRenewSnapshot() {
-		return nil
-	}
-	return e.s.txn.RenewSnapshot(e.ctx)
+	return transaction.Query
 }

@@ -72,9 +72,7 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 	if failed := c.env.Txn.Err(); failed != nil { // the statement may have missed writes, so its own outcome means nothing
 		err = failed
 	}
-	if !e.txn.Pessimistic {
-		e.txn.FixSnapshot() // even a statement that fails or changes nothing has read it
-	}
+	e.txn.RecordRead(transaction.Change) // even a statement that fails or changes nothing has read
 	if err != nil {
 		if c.env.Txn.Bulk() { // a flush fails as a commit does
 			err = e.s.gw.Transactions.NameDuplicate(e.ctx, c.env.Txn, err)
@@ -120,7 +118,7 @@ func newChange(e *execution) *change {
 	c.env, *env = env, dml.Env{
 		Plan: &c.contextRoom, Runtime: &e.reads, Txn: e.txn.Txn, IDs: e.s.gw.Catalog, Strict: e.s.parser.mode.HasStrictMode(),
 		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On, Usage: tables{e},
-		Related: tables{e}, Arena: &e.txn.Arena,
+		Related: tables{e}, Arena: &e.txn.Arena, SnapshotOf: transaction.SnapshotOf,
 	}
 	if env.Replicates = e.s.replicates; !e.s.replicates {
 		env.Triggers = triggerRunner{e}
@@ -150,7 +148,7 @@ func (c *change) run() (res *dml.Result, err error) {
 		}
 		return c.load(stmt)
 	}
-	if !c.txn.Pessimistic {
+	if c.txn.LockKind(transaction.Change) == transaction.LockAtCommit {
 		if err := c.readSpeculatively(); err != nil {
 			return res, err
 		}
@@ -163,7 +161,7 @@ func (c *change) run() (res *dml.Result, err error) {
 	if _, insert := c.node.(*ast.InsertStmt); c.rows != nil && (!insert || c.rows.Locks) {
 		reads = c.rows.Query
 	}
-	err = c.lockRows(record.ExclusiveLock(c.s.vars), reads, func() (_ record.Keys, err error) {
+	err = c.lockRows(transaction.Change, record.ExclusiveLock(c.s.vars), reads, func() (_ record.Keys, err error) {
 		txn := c.env.Txn
 		c.toLock, c.env.Found = record.KeysIn(c.keyRoom[:]), &c.toLock
 		if res, err = c.write(); err != nil {

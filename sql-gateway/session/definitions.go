@@ -7,7 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
@@ -19,12 +19,10 @@ import (
 // of the table. That snapshot lacks the entries of new indexes and the rows of a new or copied table (see schema.Table.SchemaTS),
 // so either the read timestamp or the definition has to give way:
 //
-//	nothing depends on the snapshot yet   the snapshot moves to the present; see transaction.Transaction.FixSnapshot
+//	nothing depends on the snapshot yet   the snapshot moves to the present; see transaction.State.ReachDefinition
 //	the statement changes or locks rows   pessimistic: it reads the latest rows; optimistic: error 1412, except for a plain INSERT
 //	any other query                       it reads the snapshot without the new indexes, or with the table's former definition;
 //	                                      error 1412 if the table was created, truncated or replaced
-//
-// An optimistic transaction never reads at two timestamps, because COMMIT checks only the keys that it writes or locks.
 
 // definitionUse records a statement's use of table definitions.
 type definitionUse struct {
@@ -49,18 +47,17 @@ func (t tables) readable(def *schema.Table) (*schema.Table, error) {
 		return def, nil
 	case txn.Snapshot != nil:
 		return nil, errDefinitionChanged()
-	case !underway && state.CanRenewSnapshot():
-		return def, state.RenewSnapshot(e.ctx)
-	case !txn.Pessimistic || !txn.ReadsCommitted() && !e.changesOrLocks():
-		return t.definitionInSnapshot(def)
-	case !underway:
-		e.definitions.advanced = !txn.ReadsCommitted()
-		return def, state.LockError(e.ctx, txn.ReadNewest(e.ctx))
-	case txn.ReadTS() >= def.SchemaTS:
-		return def, nil
-	default: // a later timestamp would hide conflicts on the rows that have been read
-		return nil, record.ErrOutdatedRead
 	}
+	reach, err := state.ReachDefinition(e.ctx, def, e.changesOrLocks(), underway)
+	switch {
+	case err != nil:
+		return nil, err
+	case reach == transaction.NotReached:
+		return t.definitionInSnapshot(def)
+	case reach == transaction.LeftSnapshot:
+		e.definitions.advanced = true
+	}
+	return def, nil
 }
 
 // inSnapshot reports whether the snapshot of the open transaction, if there is one, is known to have the data that def describes.
@@ -119,9 +116,9 @@ func formerDefinition(past *schema.Snapshot, def *schema.Table) *schema.Table {
 	}
 }
 
-// changesOrLocks reports whether the statement changes or locks rows. Unlike e.reads.Locks, it is known before planning.
+// changesOrLocks reports whether the statement changes or locks rows. Unlike Intent.Locks, it is known before planning.
 func (e *execution) changesOrLocks() bool {
-	if e.effect == effect.WritesRows || e.reads.Locks || e.s.txn.LocksReads() {
+	if e.reads.Intent.Locks() || e.s.txn.LocksReads() {
 		return true
 	}
 	return astutil.Contains(e.node, func(s *ast.SelectStmt) bool {

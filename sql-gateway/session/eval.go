@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -66,12 +67,11 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 		Fields: &ast.FieldList{Fields: []*ast.SelectField{{Expr: node}}},
 	}
 	txn := e.s.txn.Current()
-	begin := txn.BeginStatement
-	if e.reads.Latest = e.readsLatest(); e.reads.Latest && txn != nil {
-		begin = txn.ReadNewest
+	latest, err := e.s.txn.BeginSubquery(e.ctx, &e.reads.Access, e.subqueryIntent())
+	if latest {
 		defer txn.EndStatement()
 	}
-	if err := begin(e.ctx); err != nil {
+	if err != nil {
 		return userVar{}, err
 	}
 	c := e.planContext()
@@ -94,17 +94,17 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 	return userVar{row[0], p.columns[0].Type}, nil
 }
 
-// readsLatest reports whether subqueries read the latest committed rows. As in MySQL, only queries and the expressions of the
-// functions that they call read the snapshot.
-func (e evaluator) readsLatest() bool {
-	outermost, txn := e.execution, e.s.txn.Current()
+// subqueryIntent returns the intent of the statement's subqueries. As in MySQL, only queries and the expressions of the functions
+// that they call read the snapshot.
+func (e evaluator) subqueryIntent() transaction.Intent {
+	outermost := e.execution
 	if e.s.txn.Inner() {
 		outermost = e.s.programs.enclosing[0]
 	}
-	if _, explains := outermost.node.(*ast.ExplainStmt); explains || isQuery(outermost.node) || e.s.txn.Historical() {
-		return false
+	if _, explains := outermost.node.(*ast.ExplainStmt); explains || isQuery(outermost.node) {
+		return transaction.Incidental
 	}
-	return txn == nil || txn.Pessimistic && !txn.Serializable()
+	return transaction.Latest
 }
 
 // timestamp evaluates the expression of an AS OF clause and converts it to a TSO timestamp. That has millisecond resolution, so

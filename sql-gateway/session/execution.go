@@ -60,7 +60,7 @@ type execution struct {
 	expr     expr.Context
 	wasm     wasm.Env
 	warnings expr.Warnings
-	// reads is the runtime of the statement's plans. It also has the transaction mode, and whether the plan locks rows.
+	// reads is the runtime of the statement's plans. It also has the transaction mode, and the statement's intent.
 	reads read.Reader
 
 	definitions definitionUse
@@ -97,10 +97,6 @@ type execution struct {
 	fillsNewTable bool
 	// insertsOnly is set once InsertsOnly has returned true.
 	insertsOnly bool
-	// skipsLocked is set once the statement has opened a query with SKIP LOCKED.
-	skipsLocked bool
-	// fresh is true if the transaction began with this statement, so that its snapshot is recent enough.
-	fresh bool
 	// hasAsOf is set if the query has an AS OF clause.
 	hasAsOf bool
 	// rerunnable caches the result of isRerunnable.
@@ -135,7 +131,10 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	_, selects := st.node.(*ast.SelectStmt)
 	e.reads = read.Reader{
 		Gateway: s.gw.Reads, Session: readSession{e}, Context: ctx, State: s.txn, Vars: &s.vars, Exec: &e.env, Group: &s.groups.running,
-		Tally: &m.tally, StartTS: &m.startTS, Selects: selects, Latest: st.effect == effect.WritesRows,
+		Tally: &m.tally, StartTS: &m.startTS, Selects: selects,
+	}
+	if st.effect == effect.WritesRows {
+		e.reads.Intent = transaction.Change
 	}
 	if e.admission != nil {
 		e.reads.Ticket = &e.admission.ticket

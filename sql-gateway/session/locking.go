@@ -28,7 +28,9 @@ func (r readSession) Lock(l *exec.RowLock, rows executor.Operator) (executor.Ope
 			return nil, errors.Join(err, rows.Close())
 		}
 	}
-	r.e.skipsLocked = r.e.skipsLocked || logical.Skips(l.Clause)
+	if logical.Skips(l.Clause) && r.e.reads.Intent.Locks() {
+		r.e.reads.Intent = transaction.SkipLocked
+	}
 	txn := r.e.s.txn.Current().Txn // r.e may be the execution of an isolated view, which opens none
 	env := &dml.Env{Plan: r.e.planContext(), Runtime: &r.e.reads, Txn: txn, SharesLocks: locks.Shared}
 	return dml.LockRows(env, l, rows, func(ctx context.Context, keys record.Keys) error {
@@ -54,27 +56,29 @@ func (c *change) GuardKeys(ctx context.Context, keys [][]byte) (exist map[string
 	return exist, err
 }
 
-// lockRows runs a statement that locks rows, see record.Statement. q, which may be nil, is the query that reads them.
-func (e *execution) lockRows(lock record.Lock, q *exec.Query, try func() (record.Keys, error)) error {
+// lockRows runs a statement that locks rows, see transaction.Statement. q, which may be nil, is the query that reads them.
+func (e *execution) lockRows(intent transaction.Intent, lock record.Lock, q *exec.Query, try func() (record.Keys, error)) error {
 	e.savedWarnings = e.warnings
-	st := record.Statement{
-		Txn: e.txn.Txn, Pessimistic: e.txn.Pessimistic, Lock: lock, Fresh: e.fresh, UndoTo: e.undoTo, Inner: e.s.txn.Inner(), Session: e,
-	}
-	if q != nil {
-		st.Query, st.SkipsLocked = q, q.SkipsLocked
+	st := transaction.Statement{Txn: e.txn, Access: e.reads.Access, Lock: lock, UndoTo: e.undoTo, Inner: e.s.txn.Inner(), Session: e}
+	if st.Intent = intent; q != nil {
+		if st.Query = q; q.SkipsLocked {
+			st.Intent = transaction.SkipLocked
+		}
 	}
 	reads := e.txn.ReadSavepoint()
 	err := st.Run(e.ctx, try)
-	if e.skipsLocked { // its result is not serializable by definition, and the consumers of a queue would abort each other
+	// Once a query with SKIP LOCKED has been opened, the result is not serializable by definition, and the consumers of a queue would
+	// abort each other.
+	if e.reads.Intent == transaction.SkipLocked {
 		st.ForgetReads(reads)
 	}
 	e.s.gw.Connections.RecordDeadlock(err)
 	return e.s.txn.LockError(e.ctx, err)
 }
 
-var _ record.Session = (*execution)(nil)
+var _ transaction.Session = (*execution)(nil)
 
-// TableByID implements record.Session.
+// TableByID implements transaction.Session.
 func (e *execution) TableByID(id int64) *schema.Table { return e.s.gw.Catalog.ByID(id) }
 
 // plainInsert returns the statement if it is an INSERT of values that fails on a duplicate key, and otherwise nil.
@@ -91,7 +95,7 @@ func (e *execution) plainInsert() *ast.InsertStmt {
 	return insert
 }
 
-// InsertsOnly implements record.Session. Changes of tables with foreign keys read others, and those of tables with triggers
+// InsertsOnly implements transaction.Session. Changes of tables with foreign keys read others, and those of tables with triggers
 // look for duplicates before they lock.
 func (e *execution) InsertsOnly() bool {
 	if e.insertsOnly { // the metadata lock keeps the table as it is
@@ -106,7 +110,7 @@ func (e *execution) InsertsOnly() bool {
 	return e.insertsOnly
 }
 
-// Restart implements record.Session.
+// Restart implements transaction.Session.
 func (e *execution) Restart() {
 	e.s.txn.RollbackToMark(e.beforeNested)
 	e.beforeNested = transaction.Mark{}
@@ -115,7 +119,7 @@ func (e *execution) Restart() {
 	e.undoAssignments()
 }
 
-// SetWaiting implements record.Session: the process list shows it.
+// SetWaiting implements transaction.Session: the process list shows it.
 func (e *execution) SetWaiting(waits bool) {
 	e.s.process.SetWaitingForLocks(waits)
 	e.admission.setPaused(waits)
@@ -126,7 +130,7 @@ func (e *execution) beginLocking() error {
 	if e.s.txn.Historical() {
 		return errStaleLock
 	}
-	e.reads.Locks = true
+	e.reads.Intent = max(e.reads.Intent, transaction.LockingRead)
 	if e.txn != nil && (e.txn.Pessimistic || e.s.txn.MultiStatement()) {
 		return nil
 	}
@@ -146,14 +150,14 @@ func (e *execution) lockQuery(query ast.Node, p *plan, read func() error) error 
 	if stmt, ok := query.(*ast.SelectStmt); ok {
 		locks = record.LockOf(stmt.LockInfo, e.s.vars)
 	}
-	return e.lockRows(locks, p.Query, func() (none record.Keys, err error) { return none, read() })
+	return e.lockRows(transaction.LockingRead, locks, p.Query, func() (none record.Keys, err error) { return none, read() })
 }
 
 // lockingRead runs a query that locks rows. All rows are there and locked before the first is sent.
 func (e *execution) lockingRead(p *plan) (*result, error) {
 	var rows executor.Operator
 	err := e.lockQuery(e.node, p, func() (err error) {
-		if records := p.recordKeys(); records != nil && e.txn.Pessimistic { // they are locked
+		if records := p.recordKeys(); records != nil && e.txn.LockKind(e.reads.Intent) != transaction.LockAtCommit { // they are locked
 			rows, err = e.reads.OpenRecords(p.stored, records, e.retainsRows())
 			return err
 		}

@@ -154,8 +154,8 @@ func (e *execution) runSteps() (*result, error) {
 		return nil, err
 	}
 	p, err := e.plan()
-	if err == nil {
-		err = e.settleSnapshot(p)
+	if err == nil && (p == nil || !p.locks()) {
+		err = e.s.txn.Settle(e.ctx, &e.reads.Access)
 	}
 	if err != nil {
 		return nil, err

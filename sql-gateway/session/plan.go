@@ -164,7 +164,7 @@ func (e *execution) trial() planner.Trial {
 	}
 	return func(q *exec.Query, limit int) ([][]datum.Datum, error) {
 		sub := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt) // discard its warnings
-		sub.now, sub.reads.Mode, sub.reads.Locks, sub.reads.MayLock = e.now, e.reads.Mode, e.reads.Locks, e.reads.MayLock
+		sub.now, sub.reads.Mode, sub.reads.Intent = e.now, e.reads.Mode, e.reads.Intent
 		return q.First(e.ctx, &sub.reads, limit)
 	}
 }

@@ -22,10 +22,7 @@ func (c *change) readSpeculatively() error {
 	if !c.rerunnable || !c.updatesOrDeletes() || c.rows == nil || c.rows.Query == nil {
 		return nil
 	}
-	if records := c.rows.Query.Records(); len(records) == 1 {
-		return c.txn.ReadSpeculatively(c.ctx, records[0])
-	}
-	return nil
+	return c.txn.Speculate(c.ctx, c.rows.Query)
 }
 
 // confirmFailure returns the error of a failed statement, or the write conflict if it has read an outdated row speculatively.

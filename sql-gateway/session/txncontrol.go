@@ -101,10 +101,7 @@ func (e txnControl) begin(stmt *dialect.BeginStmt) error {
 	if !txn.ReadsNext() && !stmt.ConsistentSnapshot {
 		return nil
 	}
-	opened, err := txn.Open(e.ctx, mode)
-	if err == nil {
-		opened.FixSnapshot()
-	}
+	_, err := txn.OpenForRead(e.ctx, mode, transaction.Query) // the client depends on the snapshot, as after a query
 	return err
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -64,7 +65,9 @@ func (v statementViews) HasSettingsOf(view *schema.Table) bool {
 func (v statementViews) DefinitionContext(view *schema.Table) *bind.Context {
 	e := v.e
 	own := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt)
-	own.owner, own.reads.MayLock = e, e.reads.MayLock
+	if own.owner = e; e.reads.Intent == transaction.Unsettled {
+		own.reads.Intent = transaction.Unsettled
+	}
 	own.m, own.env.Memory, own.readsViews = e.m, e.env.Memory, e.readsViews
 	own.reads.Tally, own.reads.StartTS, own.reads.Mode, own.reads.Views = e.reads.Tally, e.reads.StartTS, e.reads.Mode, e.viewReads()
 	applyViewSettings(&own.expr, view)

@@ -58,6 +58,8 @@ type Env struct {
 	// is not run again. It writes the rows that write passes to add, without the transaction. It returns false, and does not call
 	// write, if the stores cannot ingest.
 	Ingest func(ctx context.Context, t *Table, write func(add func(EncodedRow) error) error) (bool, error)
+	// SnapshotOf returns the snapshot of Txn for a scan. It may be nil if that snapshot is never deferred.
+	SnapshotOf func(context.Context, *kvclient.Txn) (*kvclient.Snapshot, error)
 	// MayBulk, when not nil, reports whether INSERT ... SELECT may make Txn a bulk write.
 	MayBulk func() bool
 	// Guard protects the parents that rows are about to refer to. nil: nobody changes them, or COMMIT finds out.
@@ -91,6 +93,14 @@ type Env struct {
 	cascade     *cascade // of the statement; nil: it has not met any foreign key
 	// ignores: the statement says IGNORE, or works as if it did.
 	ignores bool
+}
+
+// snapshot returns what Txn reads, without its own writes.
+func (env *Env) snapshot(ctx context.Context) (*kvclient.Snapshot, error) {
+	if env.SnapshotOf == nil {
+		return env.Txn.Snapshot(), nil
+	}
+	return env.SnapshotOf(ctx, env.Txn)
 }
 
 // Guard protects the keys of parent rows.

@@ -153,10 +153,11 @@ func (l *lookup) allFree(ctx context.Context, keys [][]byte, written *[]byte) (b
 	if len(keys) < scanWorthIt || !above || !l.tg.alone {
 		return false, nil
 	}
-	if err := l.tg.env.Txn.EnsureSnapshot(ctx); err != nil {
+	snapshot, err := l.tg.env.snapshot(ctx)
+	if err != nil {
 		return false, err
 	}
-	it := l.tg.env.Txn.Snapshot().Scan(ctx, kvclient.KeyRange{Start: lo, End: append(bytes.Clone(hi), 0)}, false)
+	it := snapshot.Scan(ctx, kvclient.KeyRange{Start: lo, End: append(bytes.Clone(hi), 0)}, false)
 	defer it.Close()
 	_, _, ok, err := it.Next()
 	return !ok, err

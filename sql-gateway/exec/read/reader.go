@@ -5,7 +5,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
@@ -21,7 +20,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
-	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -67,12 +65,10 @@ type Reader struct {
 
 	// Mode is the mode of the transaction if the statement runs in autocommit mode.
 	Mode transaction.Mode
-	// Selects is set for SELECT, and Locks once the plan is known to lock rows.
-	Selects, Locks bool
-	// Latest is set if the statement reads the latest rows in a pessimistic transaction, as DML does.
-	Latest bool
-	// MayLock is set if the statement has a locking clause, unless its plan has turned out to lock nothing.
-	MayLock bool
+	// Access has the statement's intent.
+	transaction.Access
+	// Selects is set for SELECT.
+	Selects bool
 	// Irreversible is nil unless the session restarts the statement for a better plan. It is set once that is too late.
 	Irreversible *atomic.Bool
 
@@ -101,40 +97,20 @@ func (r *Reader) enabled(id optimization.ID) bool { return r.Exec.Expr.Enabled(i
 
 // Transaction returns the statement's transaction for a read, and opens it if necessary.
 func (r *Reader) Transaction(ctx context.Context) (*transaction.Transaction, error) {
-	if txn := r.State.Current(); txn != nil {
-		if err := txn.EnsureSnapshot(ctx); err != nil {
-			return nil, err
-		}
-	}
-	return r.transactionForGets(ctx)
+	return r.opened(r.State.OpenForRead(ctx, r.Mode, r.Intent))
 }
 
-// transactionForGets is Transaction for reads by Get and BatchGet, which need no snapshot for locked keys.
-func (r *Reader) transactionForGets(ctx context.Context) (*transaction.Transaction, error) {
-	txn, err := r.State.Open(ctx, r.Mode)
+// opened records the start timestamp of a transaction that was opened without an error, and returns its arguments.
+func (r *Reader) opened(txn *transaction.Transaction, err error) (*transaction.Transaction, error) {
 	if err == nil {
 		*r.StartTS = txn.StartTS()
-		if !txn.Pessimistic || !r.Latest && !r.Locks && !r.MayLock {
-			txn.FixSnapshot()
-		}
 	}
 	return txn, err
 }
 
-// checkSchemaTS is the last check before a read: it fails if the data at the read timestamp does not match the definition.
+// checkSchemaTS fails if the data at the read timestamp does not match the definition.
 func (r *Reader) checkSchemaTS(def *schema.Table) error {
-	txn := r.State.Current()
-	if txn == nil || txn.ReadTS() >= def.SchemaTS {
-		return nil
-	}
-	// A deferred snapshot may be older than DDL that ended before the transaction began.
-	if err := txn.EnsureSnapshot(r.Context); err != nil {
-		return err
-	}
-	if txn.ReadTS() < def.SchemaTS {
-		return sqlerr.New(mysql.ErrTableDefChanged)
-	}
-	return nil
+	return r.State.Current().CheckDefinition(r.Context, def)
 }
 
 // tallyOf returns the tally for a read of def, which is nil for a read of exchanged rows.

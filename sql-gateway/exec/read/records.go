@@ -101,15 +101,14 @@ func (r *Reader) recordGetter(ctx context.Context, t *schema.Table, alone bool) 
 	if alone && r.State.Current() == nil && !r.State.MultiStatement() {
 		return r.Client.Snapshot(math.MaxUint64).From(r.Replicas(0)), nil
 	}
-	txn, err := r.transactionForGets(ctx)
+	txn, err := r.opened(r.State.OpenForGets(ctx, r.Mode, r.Intent))
 	if err != nil {
 		return nil, err
 	}
 	// A bulk write runs its query while it writes, and the query must not see those rows. The statements of a stored function that
 	// it calls have another mode, and do see them.
 	if r.Mode == transaction.Bulk && txn.Bulk() {
-		err := txn.EnsureSnapshot(ctx)
-		return txn.Txn.Snapshot(), err
+		return transaction.SnapshotOf(ctx, txn.Txn)
 	}
 	return txn.Txn, nil
 }

@@ -73,7 +73,7 @@ func (r *Reader) Replicas(size float64) kvclient.ReadFrom {
 	if r.State.Historical() {
 		return kvclient.FromAnyStale
 	}
-	if !r.Selects || r.Locks {
+	if !r.Selects || r.Intent.Locks() {
 		return kvclient.FromLeader
 	}
 	switch r.Vars.At(sysvar.TiDBReplicaRead).Text {

@@ -4,7 +4,5 @@
 // All point reads use an Iterator: queries of stored columns, operators above a scan, DML, and unique and foreign key checks. It
 // sends a Get for one key and a BatchGet for several. A Decoder converts the records to values, by row or by column.
 //
-// A Lock describes how to lock rows. Statement.Run executes a statement in a pessimistic transaction. It locks and reads, in one
-// request, the records whose keys the plan knows. After execution it locks the rows that were found in other ways. It retries the
-// statement if one of them has changed since it was read.
+// A Lock describes how to lock rows, and Keys collects their keys. transaction.Statement decides when a statement locks them.
 package record

@@ -32,14 +32,17 @@ func (k *Keys) Add(txn *kvclient.Txn, key []byte) {
 // Empty reports whether there are no keys.
 func (k *Keys) Empty() bool { return k.set == nil && len(k.list) == 0 }
 
+// AtMost reports whether there are at most n keys. It is false for a collection that can spill, which has more than 1,024.
+func (k *Keys) AtMost(n int) bool { return k.set == nil && len(k.list) <= n }
+
 // Clear drops the keys. Without it their files stay until the transaction ends.
 func (k *Keys) Clear() {
 	k.set.Clear()
 	*k = Keys{}
 }
 
-// each calls f with batches of the keys, unless there are none.
-func (k *Keys) each(f func(keys [][]byte) error) error {
+// Each calls f with batches of the keys, unless there are none.
+func (k *Keys) Each(f func(keys [][]byte) error) error {
 	switch {
 	case k.set != nil:
 		return k.set.Each(f)

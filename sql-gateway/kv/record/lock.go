@@ -41,6 +41,23 @@ func ExclusiveLock(vars sysvar.Values) Lock {
 	return Lock{Wait: vars.At(sysvar.InnodbLockWaitTimeout).Seconds()}
 }
 
+// ConflictError is the write conflict of a request for locks. Its receiver owns Keys.
+type ConflictError struct {
+	error
+	Lock Lock
+	Keys Keys
+}
+
+func (e *ConflictError) Unwrap() error { return e.error }
+
+// noteConflict adds the request to its error, if that is a write conflict.
+func (l Lock) noteConflict(keys [][]byte, err error) error {
+	if err != nil && errors.As(err, new(*kvclient.WriteConflictError)) {
+		return &ConflictError{err, l, Keys{list: keys}}
+	}
+	return err
+}
+
 // Acquire locks keys.
 func (l Lock) Acquire(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
 	if l.Shared {
@@ -51,17 +68,17 @@ func (l Lock) Acquire(ctx context.Context, txn *kvclient.Txn, keys [][]byte) err
 
 // AcquireAll locks keys in batches, and takes them over. After an error the earlier batches stay locked.
 func (l Lock) AcquireAll(ctx context.Context, txn *kvclient.Txn, keys Keys) error {
-	err := keys.each(func(batch [][]byte) error { return l.Acquire(ctx, txn, batch) })
-	if failed, ok := errors.AsType[*conflictError](err); ok {
-		failed.keys = keys // not only those of the batch
+	err := keys.Each(func(batch [][]byte) error { return l.Acquire(ctx, txn, batch) })
+	if failed, ok := errors.AsType[*ConflictError](err); ok {
+		failed.Keys = keys // not only those of the batch
 	} else {
 		keys.Clear()
 	}
 	return err
 }
 
-// lockAndRead locks keys and reads them in the same request. The transaction caches their values.
-func (l Lock) lockAndRead(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
+// AcquireAndRead locks keys and reads them in the same request. The transaction caches their values.
+func (l Lock) AcquireAndRead(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
 	if l.Shared {
 		return l.noteConflict(keys, txn.LockReadShared(ctx, keys, l.Wait))
 	}

@@ -9,6 +9,11 @@
 // COMMITTED, every statement reads the latest committed rows. Under SERIALIZABLE, the snapshot itself moves forward, as long as all
 // earlier reads still hold.
 //
+// Only this package moves the read timestamp of a session's transaction. A statement states its Intent, and the table in policy.go
+// decides what it sees and what it locks. Statement.Run executes one that changes or locks rows. It locks and reads, in one
+// request, the records whose keys the plan knows. After execution it locks the rows that were found in other ways. It retries the
+// statement if one of them has changed since it was read.
+//
 // A historical transaction is read-only. It reads at an earlier timestamp, with the schema of that time, from any
 // replica (see historical.go).
 package transaction

@@ -281,10 +281,16 @@ func (s *State) Commit(ctx context.Context) error {
 
 // applyLogBin omits a transaction that is about to commit from the binary log if sql_log_bin is off.
 func (s *State) applyLogBin(ctx context.Context, txn *kvclient.Txn) error {
-	if s.vars.At(sysvar.SQLLogBin).On {
+	if s.vars.At(sysvar.SQLLogBin).On || txn.Len() == 0 {
 		return nil
 	}
-	return changes.Omit(ctx, s.gateway.Client, txn)
+	if exists, err := changes.Exists(ctx, s.gateway.Client); err != nil || !exists {
+		return err
+	}
+	if err := txn.EnsureSnapshot(ctx); err != nil { // the start timestamp could change
+		return err
+	}
+	return changes.Omit(txn)
 }
 
 // commitFailed handles the error of a commit and returns it for the client. The caller still holds the metadata locks.

@@ -39,31 +39,13 @@ type Transaction struct {
 	Arena dml.Arena
 	// readCommitted is true if each statement reads the data committed when it starts. It is set only for pessimistic transactions.
 	readCommitted bool
-	fixed         atomic.Bool      // see FixSnapshot
+	fixed         atomic.Bool      // the client depends on the snapshot; see RecordRead
 	known         *schema.Snapshot // a schema that is not newer than the snapshot; see Knows
 	overtaken     overtakenRows
 	since         time.Time
 	savepoints    []savepoint
 	// rows holds the change in row count by table ID. It is added to the table statistics at commit.
 	rows map[int64]int64
-}
-
-// BeginStatement advances the read timestamp to the current time if the isolation level is READ COMMITTED. Statements that change
-// or lock rows read the latest data at any level.
-func (t *Transaction) BeginStatement(ctx context.Context) error {
-	if t == nil || !t.readCommitted {
-		t.EndStatement() // one that was only planned may have advanced the read timestamp
-		return nil
-	}
-	return t.ReadNewest(ctx)
-}
-
-// EndStatement returns to the transaction's snapshot after a statement that read the latest rows.
-func (t *Transaction) EndStatement() {
-	if t != nil {
-		t.noteRead()
-		t.ReadSnapshot()
-	}
 }
 
 // AddRows records a statement's change in row count, by table ID.

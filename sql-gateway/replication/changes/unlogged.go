@@ -36,17 +36,8 @@ func Exists(ctx context.Context, c *kvclient.Client) (bool, error) {
 	return stored != nil, err
 }
 
-// Omit keeps a transaction that is about to commit out of the log. It does nothing if the transaction has no writes or the cluster
-// has no log.
-func Omit(ctx context.Context, c *kvclient.Client, txn *kvclient.Txn) error {
-	if txn.Len() == 0 {
-		return nil
-	}
-	if exists, err := Exists(ctx, c); err != nil || !exists {
-		return err
-	}
-	if err := txn.EnsureSnapshot(ctx); err != nil { // the start timestamp could change
-		return err
-	}
+// Omit keeps a transaction that is about to commit out of the log. Its start timestamp must be final, so its snapshot must not be
+// deferred.
+func Omit(txn *kvclient.Txn) error {
 	return txn.Delete(unloggedMarker(txn.StartTS()))
 }

@@ -1,4 +1,4 @@
-package record
+package transaction
 
 import (
 	"bytes"
@@ -9,13 +9,14 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// Query is the plan with which a statement finds the rows that it locks.
-type Query interface {
+// Plan is the query with which a statement finds the rows that it locks.
+type Plan interface {
 	// Records returns the keys of all records that the query reads and locks, if it reads nothing else. Entries returns the keys of
 	// the unique index entries that point to those records. Both return nil for other queries.
 	Records() [][]byte
@@ -26,15 +27,11 @@ type Query interface {
 
 // Statement is a statement that locks rows in its transaction.
 type Statement struct {
-	Txn *kvclient.Txn
-	// Pessimistic is true if the transaction locks rows when a statement reads them. Otherwise conflicts are detected at COMMIT.
-	Pessimistic bool
-	Lock        Lock
-	Query       Query // may be nil
-	// SkipsLocked is true if the query skips rows that are locked. It also skips those that have changed since it read them.
-	SkipsLocked bool
-	// Fresh is true if the transaction began with this statement, so that its snapshot is already current.
-	Fresh bool
+	Txn *Transaction
+	// Access has an intent that locks.
+	Access
+	Lock  record.Lock
+	Query Plan // may be nil
 	// UndoTo is the savepoint taken before the statement.
 	UndoTo int
 	// Inner is true in a trigger or function. The enclosing statement may be reading meanwhile.
@@ -54,8 +51,8 @@ type Session interface {
 	SetWaiting(waits bool)
 }
 
-// ErrOutdatedRead ends an attempt that needs a table whose definition is newer than the read timestamp. Run retries it.
-var ErrOutdatedRead = sqlerr.New(mysql.ErrTableDefChanged)
+// errOutdatedRead ends an attempt that needs a table whose definition is newer than the read timestamp. Run retries it.
+var errOutdatedRead = sqlerr.New(mysql.ErrTableDefChanged)
 
 // maxAttempts limits how often a statement runs when it meets write conflicts.
 const maxAttempts = 256
@@ -63,15 +60,16 @@ const maxAttempts = 256
 // Run executes the statement. try reads the rows, writes its changes to the transaction's buffer, and returns the keys to lock. In
 // a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is locked, Run undoes the
 // attempt and retries; see also contention.go.
-func (s *Statement) Run(ctx context.Context, try func() (Keys, error)) error {
+func (s *Statement) Run(ctx context.Context, try func() (record.Keys, error)) error {
 	for attempt := 1; ; attempt++ {
-		if err := s.chooseSnapshot(ctx, attempt); err != nil {
+		p := s.policy(attempt)
+		if err := s.Txn.readAt(ctx, p.timestamp); err != nil {
 			return err
 		}
 		reads := s.Txn.ReadSavepoint()
-		err := s.attempt(ctx, try)
-		outdated := err != nil && (errors.As(err, new(*kvclient.WriteConflictError)) || errors.Is(err, ErrOutdatedRead))
-		if !s.Pessimistic || !outdated || attempt == maxAttempts {
+		err := s.attempt(ctx, p.lock, try)
+		outdated := err != nil && (errors.As(err, new(*kvclient.WriteConflictError)) || errors.Is(err, errOutdatedRead))
+		if p.lock == LockAtCommit || !outdated || attempt == maxAttempts {
 			return err
 		}
 		s.Txn.RollbackTo(s.UndoTo)
@@ -91,27 +89,26 @@ func (s *Statement) ForgetReads(savepoint int) {
 	}
 }
 
-// chooseSnapshot advances the read timestamp of a pessimistic transaction to the current time, unless that cannot affect the
-// result. A serializable transaction that could fail by advancing waits for a conflict that forces it to. SKIP LOCKED meets no
-// such conflict, so it always advances.
-func (s *Statement) chooseSnapshot(ctx context.Context, attempt int) error {
-	switch {
-	case !s.Pessimistic || attempt == 1 && s.Fresh:
-		return nil
-	case attempt > 1 || s.SkipsLocked:
-	case s.Txn.HasUnlockedReads():
-		s.Txn.ReadKnown() // locking the keys detects newer versions
-		return nil
-	case s.beginsWithLocks():
-		s.Txn.ReadNewestLazily()
-		return nil
+// policy returns the read timestamp and the lock of an attempt. The first attempt has the number 1.
+func (s *Statement) policy(attempt int) policy {
+	in := s.Txn.situation(s.Intent)
+	in.nested = s.Inner
+	if attempt > 1 {
+		in.attempt = laterAttempt
+	} else if s.opens {
+		in.attempt = openingAttempt
 	}
-	return s.Txn.ReadNewest(ctx)
+	// These facts are determined only if they matter: the first searches the reads so far, and the second may resolve a table.
+	in.unlockedReads = in.policy().timestamp == lazilyNewest && s.Txn.HasUnlockedReads()
+	in.readsFirst = in.policy().timestamp == lazilyNewest && !s.beginsWithLocks()
+	return in.policy()
 }
 
-func (s *Statement) attempt(ctx context.Context, try func() (Keys, error)) error {
-	if err := s.lockRecords(ctx); err != nil {
-		return err
+func (s *Statement) attempt(ctx context.Context, lock LockKind, try func() (record.Keys, error)) error {
+	if lock != LockAtCommit {
+		if err := s.lockRecords(ctx); err != nil {
+			return err
+		}
 	}
 	keys, err := try()
 	if err != nil {
@@ -120,7 +117,7 @@ func (s *Statement) attempt(ctx context.Context, try func() (Keys, error)) error
 	}
 	if !keys.Empty() {
 		s.SetWaiting(true)
-		err = s.Lock.AcquireAll(ctx, s.Txn, keys)
+		err = s.Lock.AcquireAll(ctx, s.Txn.Txn, keys)
 		s.SetWaiting(false)
 	}
 	if err != nil {
@@ -145,10 +142,9 @@ func (s *Statement) beginsWithLocks() bool {
 	return s.InsertsOnly()
 }
 
-// lockRecords locks and reads the query's records before execution. It does so only in a pessimistic transaction, and only if their
-// keys are known in advance.
+// lockRecords locks and reads the query's records before execution. It does so only if their keys are known in advance.
 func (s *Statement) lockRecords(ctx context.Context) (err error) {
-	if s.Query == nil || !s.Pessimistic {
+	if s.Query == nil {
 		return nil
 	}
 	of, entries := s.Query.Entries()
@@ -162,7 +158,7 @@ func (s *Statement) lockRecords(ctx context.Context) (err error) {
 	records, now := s.Query.Records(), s.Txn.ReadTS()
 	if len(records) > 0 {
 		s.SetWaiting(true)
-		err = s.Lock.lockAndRead(ctx, s.Txn, records)
+		err = s.Lock.AcquireAndRead(ctx, s.Txn.Txn, records)
 		s.SetWaiting(false)
 	}
 	if entries != nil && s.Txn.ReadTS() != now {
@@ -175,7 +171,7 @@ func (s *Statement) lockRecords(ctx context.Context) (err error) {
 // entry is malformed.
 func (s *Statement) recordsOfEntries(ctx context.Context, t *schema.Table, entries [][]byte) ([][]byte, error) {
 	records := make([][]byte, 0, len(entries))
-	for it := Read(ctx, s.Txn, entries, false); ; {
+	for it := record.Read(ctx, s.Txn.Txn, entries, false); ; {
 		_, val, ok, err := it.Next()
 		if err != nil {
 			return nil, err
@@ -183,7 +179,7 @@ func (s *Statement) recordsOfEntries(ctx context.Context, t *schema.Table, entri
 		if !ok {
 			break
 		}
-		key, ok := KeyOfEntry(t, val)
+		key, ok := record.KeyOfEntry(t, val)
 		if !ok {
 			return nil, nil // the plan's operators report the malformed entry
 		}

@@ -1,4 +1,4 @@
-package record
+package transaction
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -21,39 +22,22 @@ const (
 	contendedBatch = 512
 )
 
-// conflictError is the write conflict of a request for locks.
-type conflictError struct {
-	error
-	lock Lock
-	keys Keys
-}
-
-func (e *conflictError) Unwrap() error { return e.error }
-
-// noteConflict adds the request to its error, if that is a write conflict.
-func (l Lock) noteConflict(keys [][]byte, err error) error {
-	if err != nil && errors.As(err, new(*kvclient.WriteConflictError)) {
-		return &conflictError{err, l, Keys{list: keys}}
-	}
-	return err
-}
-
 // lockContended takes the locks that an attempt has failed to get with err, if the statement would otherwise risk starvation. The
 // attempt's writes have been rolled back.
 func (s *Statement) lockContended(ctx context.Context, attempt int, err error) error {
-	var failed *conflictError
+	var failed *record.ConflictError
 	if !errors.As(err, &failed) {
 		return nil
 	}
-	defer failed.keys.Clear()
-	if attempt < contendedAttempts && failed.keys.set == nil && len(failed.keys.list) <= contendedBatch {
+	defer failed.Keys.Clear()
+	if attempt < contendedAttempts && failed.Keys.AtMost(contendedBatch) {
 		return nil
 	}
 	s.SetWaiting(true)
 	defer s.SetWaiting(false)
-	return failed.keys.each(func(keys [][]byte) error {
+	return failed.Keys.Each(func(keys [][]byte) error {
 		for batch := range slices.Chunk(slices.SortedFunc(slices.Values(keys), bytes.Compare), contendedBatch) {
-			if err := failed.lock.acquireLatest(ctx, s.Txn, batch); err != nil {
+			if err := acquireLatest(ctx, s.Txn.Txn, failed.Lock, batch); err != nil {
 				return err
 			}
 		}
@@ -62,7 +46,7 @@ func (s *Statement) lockContended(ctx context.Context, attempt int, err error) e
 }
 
 // acquireLatest locks keys at their latest versions. Each conflict leaves its key locked, so there are at most as many as keys.
-func (l Lock) acquireLatest(ctx context.Context, txn *kvclient.Txn, keys [][]byte) error {
+func acquireLatest(ctx context.Context, txn *kvclient.Txn, l record.Lock, keys [][]byte) error {
 	for conflicts := 0; ; conflicts++ {
 		if err := txn.ReadNewest(ctx); err != nil {
 			return err
@@ -73,7 +57,7 @@ func (l Lock) acquireLatest(ctx context.Context, txn *kvclient.Txn, keys [][]byt
 			return err
 		}
 		// A request for a single key succeeds in spite of a newer version.
-		if err := l.lockAndRead(ctx, txn, [][]byte{changed.Conflict.GetKey()}); err != nil {
+		if err := l.AcquireAndRead(ctx, txn, [][]byte{changed.Conflict.GetKey()}); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,145 @@
+package transaction
+
+// Intent is the purpose for which a statement reads rows. It changes as more becomes known about the statement:
+//
+//	start       Incidental, Query, Unsettled or Change
+//	planned     Unsettled becomes Query if the plan locks nothing
+//	running     a subquery of SET or DO makes it Latest; a plan that locks rows makes it at least LockingRead
+//	skipping    LockingRead and Change become SkipLocked
+//
+// The constants are ordered. An intent that locks rows never returns to one that does not.
+type Intent uint8
+
+const (
+	// Incidental is for statements that read rows only in passing, if at all, such as SHOW and COMMIT.
+	Incidental Intent = iota
+	// Query is for a plain query.
+	Query
+	// Latest is for reads of the latest rows without locks, as by the subqueries of SET and DO.
+	Latest
+	// Unsettled is for a query with a locking clause until it is planned. Only the plan shows whether the clause locks anything, but
+	// planning may read rows too.
+	Unsettled
+	// LockingRead is for a query that locks rows.
+	LockingRead
+	// Change is for DML.
+	Change
+	// SkipLocked is for a locking read or a change that skips the rows that are locked, or have changed since it read them.
+	SkipLocked
+)
+
+// Locks reports whether the statement is known to change or lock rows.
+func (i Intent) Locks() bool { return i >= LockingRead }
+
+// LockKind is the way in which a statement protects the rows that it reads from other transactions.
+type LockKind uint8
+
+const (
+	// LockNone leaves the rows unprotected, except by the validation of a serializable transaction.
+	LockNone LockKind = iota
+	// LockAtCommit makes COMMIT fail if one of the rows has changed. The statement takes no locks and is never retried.
+	LockAtCommit
+	// LockRows locks the rows before the statement ends. The statement is retried if one has changed since it was read.
+	LockRows
+)
+
+// timestamp is the choice of a read timestamp.
+type timestamp uint8
+
+const (
+	unchanged       timestamp = iota // the one that the transaction has now
+	snapshot                         // the transaction's snapshot
+	renewedSnapshot                  // the transaction's snapshot, after it has been moved to the present
+	known                            // the newest one that the transaction already has; locking a key detects newer versions
+	lazilyNewest                     // a new one, but only once the statement reads a key that it has not locked
+	newest                           // a new one
+)
+
+// level is the isolation level that a transaction implements. An optimistic or autocommit one never has readCommitted.
+type level uint8
+
+const (
+	repeatableRead level = iota
+	readCommitted
+	serializable
+)
+
+// attempt classifies the attempts of Statement.Run.
+type attempt uint8
+
+const (
+	firstAttempt   attempt = iota
+	openingAttempt         // the first attempt of the statement with which the transaction began
+	laterAttempt           // an attempt after a conflict
+)
+
+// situation holds all facts on which a policy depends.
+type situation struct {
+	level       level
+	pessimistic bool
+	intent      Intent
+	attempt     attempt
+	nested      bool // the statement belongs to a trigger or function
+	fixed       bool // the snapshot must not move
+	// unlockedReads is set if a serializable transaction has read keys without locks. A new timestamp could fail their validation.
+	unlockedReads bool
+	// readsFirst is set if the statement is likely to read keys that it has not locked.
+	readsFirst bool
+}
+
+// policy is the decision on what a statement sees and what it locks.
+type policy struct {
+	timestamp timestamp
+	lock      LockKind
+}
+
+// policy is the table of read timestamps and locks. The first row that matches applies.
+//
+//	mode         intent               condition                  timestamp         lock
+//	-----------  -------------------  -------------------------  ----------------  ---------
+//	optimistic   any that locks                                  unchanged         at commit
+//	             any other                                       snapshot          none
+//	pessimistic  any that locks       opening attempt            unchanged         rows
+//	                                  later attempt              newest            rows
+//	             SkipLocked                                      newest            rows
+//	             LockingRead, Change  unlocked reads             known             rows
+//	                                  reads before it locks      newest            rows
+//	                                  otherwise                  lazily newest     rows
+//	             any other            READ COMMITTED             newest            none
+//	             Latest               REPEATABLE READ            newest            none
+//	             Query                neither nested nor fixed   renewed snapshot  none
+//	             any other                                       snapshot          none
+//
+// An optimistic transaction never reads at two timestamps, because COMMIT checks only the keys that it writes or locks.
+//
+// A serializable transaction that could fail by advancing waits for a conflict that forces it to. SKIP LOCKED meets no such
+// conflict, so it always advances.
+//
+// As in MySQL, REPEATABLE READ takes its snapshot at the first plain query, so that it includes the commits of the transactions
+// whose locks it has waited for. A nested query cannot renew the snapshot under its enclosing statement; see State.Enter.
+func (s situation) policy() policy {
+	switch locks := s.intent.Locks(); {
+	case !s.pessimistic && locks:
+		return policy{unchanged, LockAtCommit}
+	case !s.pessimistic:
+		return policy{snapshot, LockNone}
+
+	case locks && s.attempt == openingAttempt:
+		return policy{unchanged, LockRows}
+	case locks && s.attempt == laterAttempt, s.intent == SkipLocked:
+		return policy{newest, LockRows}
+	case locks && s.unlockedReads:
+		return policy{known, LockRows}
+	case locks && s.readsFirst:
+		return policy{newest, LockRows}
+	case locks:
+		return policy{lazilyNewest, LockRows}
+
+	case s.level == readCommitted, s.intent == Latest && s.level == repeatableRead:
+		return policy{newest, LockNone}
+	case s.intent == Query && !s.nested && !s.fixed:
+		return policy{renewedSnapshot, LockNone}
+	default:
+		return policy{snapshot, LockNone}
+	}
+}

@@ -1,0 +1,52 @@
+package transaction
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// TestPolicy shows each row of the table, and that it has precedence over the rows below it.
+func TestPolicy(t *testing.T) {
+	plain, locking := []Intent{Incidental, Query, Latest, Unsettled}, []Intent{LockingRead, Change, SkipLocked}
+	waiting := []Intent{LockingRead, Change}
+	all := []level{repeatableRead, readCommitted, serializable}
+	repeatable := []level{repeatableRead, serializable}
+	for _, c := range []struct {
+		name       string
+		optimistic bool
+		levels     []level
+		intents    []Intent
+		in         situation
+		want       policy
+	}{
+		{"optimistic lock", true, repeatable, locking, situation{}, policy{unchanged, LockAtCommit}},
+		{"optimistic lock, opening", true, repeatable, locking, situation{attempt: openingAttempt}, policy{unchanged, LockAtCommit}},
+		{"optimistic query", true, repeatable, plain, situation{}, policy{snapshot, LockNone}},
+
+		{"opening attempt", false, all, locking, situation{attempt: openingAttempt, readsFirst: true}, policy{unchanged, LockRows}},
+		{"later attempt", false, all, locking, situation{attempt: laterAttempt, unlockedReads: true}, policy{newest, LockRows}},
+		{"skip locked", false, all, []Intent{SkipLocked}, situation{unlockedReads: true}, policy{newest, LockRows}},
+		{"unlocked reads", false, all, waiting, situation{unlockedReads: true, readsFirst: true}, policy{known, LockRows}},
+		{"reads first", false, all, waiting, situation{readsFirst: true}, policy{newest, LockRows}},
+		{"locks first", false, all, waiting, situation{}, policy{lazilyNewest, LockRows}},
+		{"locks first, nested", false, all, waiting, situation{nested: true, fixed: true}, policy{lazilyNewest, LockRows}},
+
+		{"read committed", false, []level{readCommitted}, plain, situation{}, policy{newest, LockNone}},
+		{"read committed, nested", false, []level{readCommitted}, plain, situation{nested: true, fixed: true}, policy{newest, LockNone}},
+		{"latest", false, []level{repeatableRead}, []Intent{Latest}, situation{nested: true, fixed: true}, policy{newest, LockNone}},
+		{"latest, serializable", false, []level{serializable}, []Intent{Latest}, situation{}, policy{snapshot, LockNone}},
+		{"first query", false, repeatable, []Intent{Query}, situation{}, policy{renewedSnapshot, LockNone}},
+		{"later query", false, repeatable, []Intent{Query}, situation{fixed: true}, policy{snapshot, LockNone}},
+		{"nested query", false, repeatable, []Intent{Query}, situation{nested: true}, policy{snapshot, LockNone}},
+		{"no plain query", false, repeatable, []Intent{Incidental, Unsettled}, situation{}, policy{snapshot, LockNone}},
+	} {
+		in := c.in
+		in.pessimistic = !c.optimistic
+		for _, in.level = range c.levels {
+			for _, in.intent = range c.intents {
+				assert.Equal(t, c.want, in.policy(), "%s: %+v", c.name, in)
+			}
+		}
+	}
+}

@@ -1,0 +1,219 @@
+package transaction
+
+import (
+	"context"
+
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// This file applies the table of policy.go at each step of a statement, except for the attempts of Statement.Run.
+
+// Access describes how one statement uses its transaction.
+type Access struct {
+	Intent Intent
+	// opens is true if no transaction was open when the statement started, so that its snapshot is already current.
+	opens bool
+}
+
+// NewAccess returns the Access of a statement that starts now.
+func (s *State) NewAccess(intent Intent) Access { return Access{intent, s.txn == nil} }
+
+// situation returns the facts that follow from the transaction and the intent.
+func (t *Transaction) situation(intent Intent) situation {
+	in := situation{pessimistic: t.Pessimistic, intent: intent, fixed: t.fixed.Load()}
+	if t.readCommitted {
+		in.level = readCommitted
+	} else if t.Serializable() {
+		in.level = serializable
+	}
+	return in
+}
+
+// LockKind returns how the transaction protects the rows that are read with the given intent.
+func (t *Transaction) LockKind(intent Intent) LockKind { return t.situation(intent).policy().lock }
+
+// timestampFor chooses the read timestamp in the open transaction for an intent that does not lock.
+func (s *State) timestampFor(intent Intent) timestamp {
+	in := s.txn.situation(intent)
+	in.nested, in.fixed = s.Inner(), in.fixed || !s.MultiStatement()
+	return in.policy().timestamp
+}
+
+// readAt sets the read timestamp. Only State.BeginStatement can apply renewedSnapshot in full; here it means snapshot.
+func (t *Transaction) readAt(ctx context.Context, ts timestamp) error {
+	switch ts {
+	case unchanged:
+	case snapshot, renewedSnapshot:
+		t.EndStatement() // one that was only planned may have advanced the read timestamp
+	case known:
+		t.ReadKnown()
+	case lazilyNewest:
+		t.ReadNewestLazily()
+	case newest:
+		return t.ReadNewest(ctx)
+	}
+	return nil
+}
+
+// AwaitsFirstQuery reports whether a plain query that starts now would determine the snapshot of a multi-statement transaction.
+// Otherwise Incidental, Query and Unsettled are equivalent, and the caller need not distinguish them.
+func (s *State) AwaitsFirstQuery() bool {
+	return !s.Inner() && s.MultiStatement() && (s.txn == nil || !s.txn.fixed.Load())
+}
+
+// BeginStatement sets the read timestamp of the open transaction, if there is one, for a statement that is not known to lock rows.
+func (s *State) BeginStatement(ctx context.Context, intent Intent) error {
+	if s.txn == nil {
+		return nil
+	}
+	ts := s.timestampFor(intent)
+	if err := s.txn.readAt(ctx, ts); err != nil || ts != renewedSnapshot {
+		return err
+	}
+	return s.renewSnapshot(ctx)
+}
+
+// Settle turns an Unsettled statement into a plain query. The session calls it if the plan locks nothing.
+func (s *State) Settle(ctx context.Context, a *Access) error {
+	if a.Intent != Unsettled {
+		return nil
+	}
+	if a.Intent = Query; s.txn == nil || s.timestampFor(Query) != renewedSnapshot {
+		return nil
+	}
+	return s.renewSnapshot(ctx)
+}
+
+// BeginSubquery sets the read timestamp for a subquery outside of any query or DML. wanted is Latest or Incidental. If latest is
+// true, the caller ends the subquery with Transaction.EndStatement.
+func (s *State) BeginSubquery(ctx context.Context, a *Access, wanted Intent) (latest bool, err error) {
+	if s.Historical() || s.txn != nil && s.timestampFor(wanted) != newest {
+		wanted = Incidental
+	}
+	if a.Intent <= Latest {
+		a.Intent = wanted
+	}
+	return wanted == Latest, s.BeginStatement(ctx, wanted)
+}
+
+// EndStatement returns to the transaction's snapshot after a statement that read the latest rows. t may be nil.
+func (t *Transaction) EndStatement() {
+	if t != nil {
+		t.noteRead()
+		t.ReadSnapshot()
+	}
+}
+
+// OpenForRead is Open for a statement that is about to read at the transaction's read timestamp, which is then no longer deferred.
+func (s *State) OpenForRead(ctx context.Context, single Mode, intent Intent) (*Transaction, error) {
+	if s.txn != nil {
+		if err := s.txn.EnsureSnapshot(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return s.OpenForGets(ctx, single, intent)
+}
+
+// OpenForGets is OpenForRead for reads by Get and BatchGet, which need no snapshot for locked keys.
+func (s *State) OpenForGets(ctx context.Context, single Mode, intent Intent) (*Transaction, error) {
+	txn, err := s.Open(ctx, single)
+	if err == nil {
+		txn.RecordRead(intent)
+	}
+	return txn, err
+}
+
+// RecordRead fixes the snapshot if the client comes to depend on it by a read with the given intent. That is so for all reads of an
+// optimistic transaction. In a pessimistic one, the intents above Query read the latest rows, or may yet do so.
+func (t *Transaction) RecordRead(intent Intent) {
+	if !t.Pessimistic || intent <= Query {
+		t.fixed.Store(true)
+	}
+}
+
+// SnapshotOf returns what txn reads, without its own writes. Unlike txn.Snapshot, it is never a deferred snapshot.
+func SnapshotOf(ctx context.Context, txn *kvclient.Txn) (*kvclient.Snapshot, error) {
+	if err := txn.EnsureSnapshot(ctx); err != nil {
+		return nil, err
+	}
+	return txn.Snapshot(), nil
+}
+
+// Speculate lets an optimistic change read its only record without a new timestamp; see kvclient.Txn.ReadSpeculatively. It does
+// nothing if q reads anything else. The statement must be one that can be run again.
+func (t *Transaction) Speculate(ctx context.Context, q Plan) error {
+	if records := q.Records(); len(records) == 1 {
+		return t.ReadSpeculatively(ctx, records[0])
+	}
+	return nil
+}
+
+// renewSnapshot moves the open transaction's snapshot to the present. The running statement must not have read rows yet.
+func (s *State) renewSnapshot(ctx context.Context) error {
+	known := s.gateway.Catalog.Current()
+	if err := s.txn.RenewSnapshot(ctx); err != nil {
+		return s.LockError(ctx, err)
+	}
+	s.txn.known = known
+	return nil
+}
+
+// Knows reports whether def is known to have existed under its name when the snapshot was taken. If not, the schema at the
+// snapshot's timestamp decides, because the gateway may have lagged behind it. Views and temporary tables need not have existed.
+func (t *Transaction) Knows(def *schema.Table) bool {
+	if t.Snapshot != nil || def.View != nil || schema.IsTemporary(def.ID) {
+		return true
+	}
+	old := t.known.EntryByID(def.ID)
+	return old != nil && old.Name == def.Name && old.DB == def.DB
+}
+
+// Reach is the outcome of ReachDefinition.
+type Reach uint8
+
+const (
+	// Reached means that the statement can read the table with its current definition.
+	Reached Reach = iota
+	// LeftSnapshot is like Reached, provided that the statement does change or lock rows. A query would read past its snapshot.
+	LeftSnapshot
+	// NotReached means that the statement has to read the snapshot, with a definition that matches it.
+	NotReached
+)
+
+// ReachDefinition moves the read timestamp of the open transaction, if it may, to where the data matches def, which the snapshot is
+// not known to do. locks reports whether the statement seems to change or lock rows, and underway whether it may have read some.
+func (s *State) ReachDefinition(ctx context.Context, def *schema.Table, locks, underway bool) (Reach, error) {
+	switch t := s.txn; {
+	case !underway && !t.fixed.Load() && !s.Inner():
+		return Reached, s.renewSnapshot(ctx)
+	case !t.Pessimistic || !t.readCommitted && !locks:
+		return NotReached, nil
+	case !underway && t.readCommitted:
+		return Reached, s.LockError(ctx, t.ReadNewest(ctx))
+	case !underway:
+		return LeftSnapshot, s.LockError(ctx, t.ReadNewest(ctx))
+	case t.ReadTS() >= def.SchemaTS:
+		return Reached, nil
+	default: // a later timestamp would hide conflicts on the rows that have been read
+		return Reached, errOutdatedRead
+	}
+}
+
+// CheckDefinition is the last check before a read: it fails if the data at the read timestamp does not match def. t may be nil.
+func (t *Transaction) CheckDefinition(ctx context.Context, def *schema.Table) error {
+	if t == nil || t.ReadTS() >= def.SchemaTS {
+		return nil
+	}
+	// A deferred snapshot may be older than DDL that ended before the transaction began.
+	if err := t.EnsureSnapshot(ctx); err != nil {
+		return err
+	}
+	if t.ReadTS() < def.SchemaTS {
+		return sqlerr.New(mysql.ErrTableDefChanged)
+	}
+	return nil
+}
