@@ -223,7 +223,7 @@ func explainDamage(err error, dir string) error {
 func (s *Store) opened(closer func() error) { s.closers = append(s.closers, closer) }
 
 func (s *Store) listen(context.Context) error {
-	l, err := net.Listen("tcp", s.opts.Addr)
+	l, err := channel.Listen(s.opts.Addr)
 	if err != nil {
 		return fmt.Errorf("store: %w", err)
 	}

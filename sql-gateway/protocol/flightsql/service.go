@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"google.golang.org/grpc"
 
+	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -51,7 +52,7 @@ func Start(addr string, g Gateway, log *slog.Logger) (*Service, error) {
 		return nil, err
 	}
 	var err error
-	if s.listener, err = net.Listen("tcp", addr); err != nil {
+	if s.listener, err = channel.Listen(addr); err != nil {
 		return nil, fmt.Errorf("listen for Flight SQL clients: %w", err)
 	}
 	s.grpc = grpc.NewServer(
