@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"strconv"
 	"sync"
@@ -175,7 +176,7 @@ func (s *Server) abandon() {
 	default:
 		s.etcd.Server.HardStop() // Close waits for the listeners, which wait until etcd is ready or stops
 	}
-	s.etcd.Close()
+	s.closeEtcd()
 }
 
 // load finds the cluster once etcd can read and write, and takes the lead if it is vacant: then it returns the reign.
@@ -369,5 +370,34 @@ func (s *Server) close() {
 	if g != nil {
 		g.Stop() // etcd's own way waits for streams to end, which clients keep open
 	}
-	s.etcd.Close()
+	s.closeEtcd()
+}
+
+// closeEtcd stops etcd, and returns when its database and its ports are closed.
+//
+// Without TLS, etcd's Close first waits without a limit until each accepted connection has sent its first bytes, and nothing else
+// can reach those connections. Once requests have had the time that etcd would give them, the member therefore stops without Close,
+// which ends when the last such client leaves.
+func (s *Server) closeEtcd() {
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		s.etcd.Close()
+	}()
+	select {
+	case <-closed:
+		return
+	case <-time.After(s.etcd.Server.Cfg.ReqTimeout()):
+	}
+	s.o.Logger.Warn("stopping the placement driver with connections still open")
+	s.etcd.Server.Stop()
+	ports := slices.Clone(s.etcd.Clients)
+	for _, peer := range s.etcd.Peers {
+		ports = append(ports, peer.Listener)
+	}
+	for _, l := range ports {
+		if err := l.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
+			s.o.Logger.Warn("cannot close a port of the placement driver", "err", err)
+		}
+	}
 }

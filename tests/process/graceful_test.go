@@ -6,9 +6,12 @@ import (
 	"database/sql/driver"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"net/http"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
@@ -86,4 +89,40 @@ func execOn(conn *sql.Conn, text string) error {
 		return fmt.Errorf("%s: %w", text, err)
 	}
 	return nil
+}
+
+// A client that connects to any port and sends nothing, such as a health check or a process that hangs, does not hold up a stop.
+func TestStopWithSilentClients(t *testing.T) {
+	parallel(t, light, 15)
+	for _, secure := range []bool{false, true} {
+		c := newNodeCluster(t)
+		c.flags = []string{"--join", c.addr(2379, 0)}
+		if secure {
+			c.secure()
+		}
+		node := c.launch(0)
+		c.await(node)
+		for _, port := range []int{2379, 2380, 4000, 8815, 10080, 12321, 20160, 20180} {
+			connectSilently(t, c.addr(port, 0))
+		}
+		require.Zero(t, node.stop(t), "TLS: %v", secure)
+	}
+}
+
+// connectSilently opens a connection until the test ends, and returns when the server has accepted it. Servers accept in order, so
+// any reaction to a second connection shows that.
+func connectSilently(t *testing.T, addr string) {
+	t.Helper()
+	silent, err := net.Dial("tcp", addr)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, silent.Close()) })
+	second, err := net.Dial("tcp", addr)
+	require.NoError(t, err)
+	defer second.Close()
+	require.NoError(t, second.SetDeadline(time.Now().Add(patience)))
+	_, err = io.WriteString(second, "GET / HTTP/1.0\r\nUser-Agent: test\r\n\r\n")
+	require.NoError(t, err)
+	if _, err := second.Read(make([]byte, 1)); !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
+		require.NoError(t, err, addr)
+	}
 }
