@@ -27,6 +27,7 @@ func main() {
 		limit := process.ShutdownTimeout()
 		time.Sleep(limit)
 		fmt.Fprintf(os.Stderr, "scree: shutdown did not finish within %v; exiting. Acknowledged writes are in the raft log\n", limit)
+		fmt.Fprint(os.Stderr, "scree: these goroutines were left:\n", describeGoroutines())
 		os.Exit(1)
 	}()
 	// Only warnings and errors go to the terminal, unless a command sets up its own log.
