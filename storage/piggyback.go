@@ -36,6 +36,8 @@ type Piggyback struct {
 type ReadRange struct {
 	Start, End []byte
 	TS         uint64
+	// Mode is 0 unless the range is locked, or is to be checked as if it were.
+	Mode RangeMode
 }
 
 type piggybackKey struct{}

@@ -62,4 +62,6 @@ var (
 	OnePhaseValidation      = since(6, "one-phase commits of SERIALIZABLE transactions")
 	WritePrepared           = since(6, "write-prepared transactions")
 	SpatialTypes            = since(6, "spatial types")
+
+	RangeLocks = since(7, "range locks")
 )

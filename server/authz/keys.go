@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	endpoint "github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/storage"
 )
 
 // keyCheck checks the keys of a request against the allowed ranges. problem describes the first violation.
@@ -116,6 +117,9 @@ func (r *rights) checkTxn(req any) *keyCheck {
 	case *kvrpcpb.FlushRequest:
 		return write.mutations(m.Mutations).key(m.PrimaryKey)
 	case *kvrpcpb.PessimisticLockRequest:
+		if len(m.Mutations) > 0 && storage.IsRangeOp(m.Mutations[0].GetOp()) { // some apply to all locks of the transaction
+			return write.scan(nil, nil)
+		}
 		return write.mutations(m.Mutations).key(m.PrimaryLock)
 	case *kvrpcpb.PessimisticRollbackRequest:
 		if len(m.Keys) == 0 { // all locks of the transaction

@@ -59,6 +59,7 @@ func (c *Client) BeginWith(ctx context.Context, o TxnOptions) (*Txn, error) {
 	o.WritePrepared = o.WritePrepared && c.features.Active(feature.WritePrepared)
 	o.NativeLocks = o.NativeLocks && c.opts.LocalStore.ID != 0
 	t := &Txn{c: c, opts: o, first: Snapshot{c: c}}
+	t.ranges.t = t
 	var start issuedTS
 	if o.DeferSnapshot && o.PiggybackTimestamps {
 		start, t.first.deferred = c.oracle.popUnused(c.opts.Now)
@@ -81,6 +82,7 @@ func (c *Client) BeginWith(ctx context.Context, o TxnOptions) (*Txn, error) {
 }
 
 func (t *Txn) setStart(start issuedTS) {
+	t.ranges.release() // those of a failed commit belong to the former start
 	t.startTS, t.began = start.ts, start.received
 	if t.opts.StartTS != nil {
 		t.opts.StartTS.Store(start.ts)

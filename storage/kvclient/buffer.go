@@ -6,6 +6,8 @@ import (
 	"sort"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/storage"
 )
 
 // buffer holds the writes of a transaction: entries in the order of first use of their key, a way to find them, and a log
@@ -51,6 +53,14 @@ const (
 	lockedWith           // others may share the lock
 	lockedAlone          // nobody else can have it
 )
+
+// ofRange returns the mode of a range lock that conflicts with the same range locks as m.
+func (m lockMode) ofRange() storage.RangeMode {
+	if m == lockedWith {
+		return storage.RangeShared
+	}
+	return storage.RangeIntent
+}
 
 // replaced is what an entry was before a write.
 type replaced struct {

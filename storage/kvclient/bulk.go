@@ -272,7 +272,7 @@ func (f *flush) batch(ctx context.Context, bo *Backoff, b itemBatch) error {
 		PrimaryKey: f.primary, StartTs: f.b.t.startTS, MinCommitTs: f.b.t.startTS + 1, Generation: f.generation,
 		Mutations: f.buf.mutations(b.items),
 	}
-	through, err := c.takeLocks(ctx, bo, b.region, req.Mutations[0].Key, c.opts.WriteBudget,
+	through, err := c.takeLocks(ctx, bo, &f.b.t.ranges, b.region, req.Mutations[0].Key, c.opts.WriteBudget,
 		func(st Store, r *Region) (*errorpb.Error, []*kvrpcpb.KeyError, error) {
 			req.Context, req.LockTtl = f.requestContext(r, req.Mutations), c.ttlFromNow(f.b.t.began, lockTTLMax)
 			f.b.t.opts.askPrepared(c, req.Context, len(req.Mutations))

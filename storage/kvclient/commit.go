@@ -1,6 +1,7 @@
 package kvclient
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/internal/waits"
+	"github.com/scree-db/scree/storage"
 )
 
 // committer is the commit driver: the only code that decides whether a transaction is committed, rolled back or undetermined. Its
@@ -26,7 +28,7 @@ import (
 //
 // Invariants, which checkOutcome asserts:
 //   - The commit timestamp exceeds startTS, and the floor if a store has chosen it.
-//   - A transaction that validates reads or references takes two phases, unless a store has validated it.
+//   - A transaction that validates reads, ranges or references takes two phases, unless a store has validated it.
 //   - The outcome is undetermined only after a request that could commit has lost its response.
 //   - A transaction that a store has committed in one phase is never reported as failed.
 type committer struct {
@@ -41,6 +43,8 @@ type committer struct {
 	waived      *KeySet              // see Txn.WaiveReferences
 	spill       *spill               // has further references; may be nil
 	reads       []*read              // validated between the two phases; see Txn.SetSerializable
+	rangeLocks  *rangeLocks
+	locked      []storage.ReadRange // checked between the two phases; see RangeLock
 	// blockedMax is how long a prewrite waits for the locks of other transactions.
 	blockedMax time.Duration
 	yields     bool // see Txn.Yield
@@ -73,6 +77,7 @@ type committer struct {
 	lost        bool // some response was lost
 	minCommitTS uint64
 	onePCTS     uint64
+	onePCStore  uint64
 	stopBeat    func() // ends the driver's heartbeat; nil if it has none
 	// prepared is set once a prewrite has asked for prepared versions. ranges then covers all prewritten keys, by region ID.
 	prepared bool
@@ -134,6 +139,8 @@ const (
 func (t *Txn) Commit(ctx context.Context) error {
 	defer waits.Enter(ctx, waits.Commit).Leave()
 	defer t.countMemory(0)
+	t.ranges.stopFlush()
+	defer t.ranges.release()
 	if s := t.buf.spill; s != nil {
 		return s.commit(ctx)
 	}
@@ -154,14 +161,14 @@ func (t *Txn) Commit(ctx context.Context) error {
 func (t *Txn) newCommitter() *committer {
 	cm := &committer{
 		c: t.c, writeOptions: t.writeOptions(), startTS: t.startTS, began: t.began, fence: t.fence, references: t.references,
-		waived: t.waived, spill: t.buf.spill, reads: t.readsToValidate(), blockedMax: t.c.opts.WriteBudget, yields: t.yields,
-		opts: &t.opts, wantsBarrier: t.speculates,
+		waived: t.waived, spill: t.buf.spill, reads: t.readsToValidate(), blockedMax: cmp.Or(t.commitWait, t.c.opts.WriteBudget),
+		yields: t.yields, opts: &t.opts, wantsBarrier: t.speculates, rangeLocks: &t.ranges, locked: t.ranges.toCheck(),
 	}
 	if t.single && !t.first.deferred {
 		cm.floor = t.SnapshotTS()
 	}
 	if t.impatient {
-		cm.blockedMax = impatientMax
+		cm.blockedMax = ImpatientWait
 	}
 	if p := t.pess; p != nil {
 		cm.forUpdateTS = p.forUpdateTS
@@ -185,6 +192,9 @@ func (cm *committer) run(ctx context.Context, source mutationSource) error {
 		cm.checkOutcome(commitTS, err, undetermined)
 	}
 	cm.c.metrics.committed(cm, err)
+	if err == nil {
+		cm.rangeLocks.releaseCommitted(cm.onePCStore)
+	}
 	switch {
 	case undetermined:
 	case err != nil:
@@ -200,8 +210,10 @@ func (cm *committer) commit(ctx context.Context, source mutationSource) (commitT
 	switch err := source.prewrite(ctx, cm); {
 	case err != nil:
 		return 0, err
-	case cm.onePCTS != 0, cm.locks == 0:
+	case cm.onePCTS != 0:
 		return cm.onePCTS, nil
+	case cm.locks == 0:
+		return 0, cm.rangeLocks.check(ctx, cm.locked, cm.startTS)
 	case cm.async:
 		return cm.minCommitTS, nil
 	}
@@ -225,7 +237,7 @@ func (cm *committer) checkOutcome(commitTS uint64, err error, undetermined bool)
 }
 
 // validates reports whether a check comes between the two phases.
-func (cm *committer) validates() bool { return len(cm.references)+len(cm.reads) > 0 }
+func (cm *committer) validates() bool { return len(cm.references)+len(cm.reads)+len(cm.locked) > 0 }
 
 // keepLocksAlive starts the heartbeat of an optimistic transaction. A pessimistic one has its own.
 func (cm *committer) keepLocksAlive() {

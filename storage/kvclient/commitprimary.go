@@ -73,6 +73,9 @@ func (cm *committer) commitPrimaryAt(ctx context.Context, bo *Backoff, ts uint64
 	if err := cm.validateReads(ctx, ts); err != nil {
 		return err
 	}
+	if err := cm.rangeLocks.check(ctx, cm.locked, ts); err != nil {
+		return err
+	}
 	var resp *kvrpcpb.CommitResponse
 	err := cm.c.send(ctx, bo, cm.primary, func(st Store, r *Region) (*errorpb.Error, error) {
 		var err error

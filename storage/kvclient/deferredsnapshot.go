@@ -41,7 +41,7 @@ func (t *Txn) setDeferredSnapshot(ts uint64) {
 		invariants.Failf("transaction %d has relied on its deferred snapshot", t.startTS)
 	}
 	t.first.ts, t.first.deferred, t.renewedTS = ts, false, ts
-	if t.pess == nil || t.pess.primary == nil {
+	if t.pess == nil || t.pess.primary == nil && !t.ranges.requested.Load() {
 		t.setStart(issuedTS{ts, t.c.opts.Now()})
 	}
 }

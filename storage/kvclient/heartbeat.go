@@ -1,6 +1,7 @@
 package kvclient
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -31,8 +32,10 @@ type heartbeats struct {
 
 // heartbeat is that of one transaction.
 type heartbeat struct {
-	startTS     uint64
-	primary     []byte
+	startTS uint64
+	primary []byte
+	// renew, if not nil, extends the life of range locks instead.
+	renew       func(context.Context)
 	began, last time.Time          // the transaction, and what may be its last heartbeat
 	due         time.Time          // the next one; under heartbeats.mu
 	awaitsLock  bool               // the lock may be missing because its prewrite is still under way
@@ -106,7 +109,9 @@ func (c *Client) sendDue() bool {
 			due = append(due, h)
 		}
 	}
-	slices.SortFunc(due, func(x, y *heartbeat) int { return cmp.Compare(x.startTS, y.startTS) })
+	slices.SortFunc(due, func(x, y *heartbeat) int {
+		return cmp.Or(cmp.Compare(x.startTS, y.startTS), bytes.Compare(x.primary, y.primary))
+	})
 	for _, h := range due {
 		var ctx context.Context
 		ctx, h.cancel = context.WithCancel(c.beating)
@@ -118,7 +123,12 @@ func (c *Client) sendDue() bool {
 
 func (c *Client) sendHeartbeat(ctx context.Context, h *heartbeat) {
 	defer c.beats.Done()
-	alive, err := c.beat(ctx, h.startTS, h.primary, func() uint64 { return c.ttlFromNow(h.began, lockTTLMax) })
+	alive, err := true, error(nil)
+	if h.renew != nil {
+		h.renew(ctx)
+	} else {
+		alive, err = c.beat(ctx, h.startTS, h.primary, func() uint64 { return c.ttlFromNow(h.began, lockTTLMax) })
+	}
 	if err != nil && ctx.Err() == nil { // the next one may get through
 		c.opts.Logger.Warn("transaction heartbeat failed", "start_ts", h.startTS, "err", err)
 	}

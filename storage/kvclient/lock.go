@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/storage"
 )
 
 // resolver finds out what became of transactions whose locks are in the way, and finishes them where their client can
@@ -57,6 +58,10 @@ func (r *resolver) resolve(ctx context.Context, bo *Backoff, callerTS uint64, lo
 	r.c.metrics.locks.Add(float64(len(locks)))
 	for _, held := range byOwner(locks) {
 		l := held[0]
+		if l.LockType == storage.OpLockRanges { // its store removes it when it expires
+			wait = true
+			continue
+		}
 		st, err := r.status(ctx, bo, callerTS, l)
 		if err != nil {
 			return pass, false, err

@@ -8,6 +8,8 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/deadlock"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/storage"
 )
 
 // lockWaiter is a Store that tells which of its requests wait for locks.
@@ -38,14 +40,17 @@ func (c *Client) LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error
 type LockRequest struct {
 	Since  time.Time // when the request was first sent, by the clock of its client
 	Shared bool
+	// Range is the mode of a request for range locks, and 0 for one on keys.
+	Range storage.RangeMode
 }
 
-// A tag is a zero byte, with which no protobuf message of another client begins, a byte for Shared, and Since in microseconds.
+// A tag is a zero byte, with which no protobuf message of another client begins, a byte with Shared in its lowest bit and Range
+// above that, and Since in microseconds.
 const lockTagLen = 10
 
 func (r LockRequest) tag() (tag [lockTagLen]byte) {
-	if r.Shared {
-		tag[1] = 1
+	if tag[1] = byte(r.Range) << 1; r.Shared {
+		tag[1] |= 1
 	}
 	binary.BigEndian.PutUint64(tag[2:], uint64(r.Since.UnixMicro()))
 	return tag
@@ -57,5 +62,6 @@ func LockRequestOf(w *deadlock.WaitForEntry) (r LockRequest, ok bool) {
 	if len(tag) != lockTagLen || tag[0] != 0 {
 		return r, false
 	}
-	return LockRequest{Since: time.UnixMicro(int64(binary.BigEndian.Uint64(tag[2:]))), Shared: tag[1] == 1}, true
+	since := time.UnixMicro(int64(binary.BigEndian.Uint64(tag[2:])))
+	return LockRequest{Since: since, Shared: tag[1]&1 == 1, Range: storage.RangeMode(tag[1] >> 1)}, true
 }

@@ -11,7 +11,9 @@ import (
 // BeginAt starts a transaction that sees what was committed at or before ts, a timestamp of the past, and reads it from
 // whatever replica is at hand. It is not to write.
 func (c *Client) BeginAt(ts uint64) *Txn {
-	return &Txn{c: c, startTS: ts, began: c.opts.Now(), snap: c.Snapshot(ts).From(FromAnyStale)}
+	t := &Txn{c: c, startTS: ts, began: c.opts.Now(), snap: c.Snapshot(ts).From(FromAnyStale)}
+	t.ranges.t = t
+	return t
 }
 
 // StoreSafeTS is the timestamp up to which a store has all that was committed in its regions; 0: it does not know.

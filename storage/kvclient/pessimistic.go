@@ -77,6 +77,9 @@ func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait tim
 	return t.retryWithSnapshot(ctx, func() error { return t.takeLocks(ctx, keys, l) })
 }
 
+// Holds reports whether Lock would have nothing to do for keys in a pessimistic transaction.
+func (t *Txn) Holds(keys [][]byte) bool { return t.holdsAll(keys, lockedAlone) }
+
 // holdsAll reports whether takeLocks has nothing to do: all keys are locked, and none is an insert that has yet to be checked.
 func (t *Txn) holdsAll(keys [][]byte, mode lockMode) bool {
 	return !slices.ContainsFunc(keys, func(k []byte) bool { return t.buf.lockOf(k) < mode || t.buf.mustNotExist(k) })
@@ -331,6 +334,13 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 			l.setGrants(b.keys, resp)
 			return nil
 		}
+		if locks[0].LockType == storage.OpLockRanges && l.wait >= 0 {
+			if err := l.t.ranges.awaitKeys(ctx, bo, b.keys, l.mode.ofRange(), l.until.Sub(c.opts.Now())); err != nil {
+				return err
+			}
+			req.IsFirstLock = false
+			continue
+		}
 		if deadline.IsZero() {
 			deadline = resolveDeadline(c.opts.Now(), l.until)
 		}
@@ -369,7 +379,7 @@ func (l *lockCall) message(keys [][]byte) *lockMessage {
 	*req = kvrpcpb.PessimisticLockRequest{
 		PrimaryLock: l.p.primary, StartVersion: t.startTS, ForUpdateTs: cmp.Or(l.since, l.p.forUpdateTS), MinCommitTs: l.minCommitTS(),
 		LockTtl:     t.c.ttlFromNow(t.began, lockTTLMax),
-		IsFirstLock: !t.pess.locks() && (t.guard == nil || !t.guard.locks()), ReturnValues: l.reads, LockOnlyIfExists: l.onlyExisting,
+		IsFirstLock: t.holdsNothing(), ReturnValues: l.reads, LockOnlyIfExists: l.onlyExisting,
 		Mutations: inline.Make(msg.mutations[:], len(keys)),
 	}
 	op := kvrpcpb.Op_PessimisticLock
@@ -455,8 +465,17 @@ func (l *lockCall) isLivePrimary(lock *kvrpcpb.LockInfo) bool {
 // confirmLocks is the commit of a transaction without writes. What it has read under its locks is consistent only if it has held
 // them all the time. A reader that finds the transaction dead removes the primary lock first.
 func (t *Txn) confirmLocks(ctx context.Context) error {
+	if s := t.speculation; s != nil && s.failure == nil && t.HasRanges() { // one request checks both
+		t.ProtectRanges([]RangeLock{{KeyRange: pointRange(s.key)}}, t.startTS)
+		t.speculation = nil
+	}
 	if err := t.Confirm(ctx); err != nil {
 		return err
+	}
+	if t.pess == nil || !t.single { // the locks of a single query were held when it ended
+		if err := t.CheckRanges(ctx); err != nil {
+			return err
+		}
 	}
 	if err := t.confirmReads(ctx); err != nil || !t.pess.locks() {
 		return err

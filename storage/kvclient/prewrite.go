@@ -10,6 +10,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
+
+	"github.com/scree-db/scree/storage"
 )
 
 // itemBatch is the part of a transaction that goes to one region in one request.
@@ -53,7 +55,9 @@ type lockCarrier func(Store, *Region) (*errorpb.Error, []*kvrpcpb.KeyError, erro
 
 // takeLocks sends a batch whose first key is first until its locks are there. Locks in the way are resolved, or waited for up
 // to blockedMax. It returns false if the keys have to be cut by region again.
-func (c *Client) takeLocks(ctx context.Context, bo *Backoff, r *Region, first []byte, blockedMax time.Duration, send lockCarrier) (through bool, err error) {
+func (c *Client) takeLocks(
+	ctx context.Context, bo *Backoff, own *rangeLocks, r *Region, first []byte, blockedMax time.Duration, send lockCarrier,
+) (through bool, err error) {
 	var blocked time.Time
 	for {
 		var refused []*kvrpcpb.KeyError
@@ -71,7 +75,12 @@ func (c *Client) takeLocks(ctx context.Context, bo *Backoff, r *Region, first []
 		if blocked.IsZero() {
 			blocked = c.opts.Now()
 		}
-		if err := c.resolveForWrite(ctx, bo, locks, blocked, blockedMax); err != nil {
+		if keys := keysBehindRanges(locks); keys != nil {
+			err = own.awaitKeys(ctx, bo, keys, storage.RangeIntent, blockedMax-c.opts.Now().Sub(blocked))
+		} else {
+			err = c.resolveForWrite(ctx, bo, locks, blocked, blockedMax)
+		}
+		if err != nil {
 			return false, err
 		}
 	}
@@ -94,6 +103,10 @@ func (cm *committer) prewriteBatches(ctx context.Context, bo *Backoff, items []i
 		batches = []itemBatch{{region: batches[0].region, items: items, whole: true}}
 	default:
 		cm.severalRequests()
+		// Readers would wait for the locks of one request for as long as a range lock holds up another.
+		if err := cm.rangeLocks.lockPending(ctx, cm.rangeLocks.newCall(storage.OpLockRanges, cm.blockedMax)); err != nil {
+			return err
+		}
 	}
 	return cm.c.sendBatches(ctx, bo, batches, cm.prewrite)
 }
@@ -157,7 +170,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 	if yields {
 		blockedMax = min(blockedMax, holdingWaitMax)
 	}
-	through, err := cm.c.takeLocks(ctx, bo, b.region, req.Mutations[0].Key, blockedMax,
+	through, err := cm.c.takeLocks(ctx, bo, cm.rangeLocks, b.region, req.Mutations[0].Key, blockedMax,
 		func(st Store, r *Region) (_ *errorpb.Error, _ []*kvrpcpb.KeyError, err error) {
 			if req.MaxCommitTs, err = cm.maxCommitTS(ctx); err != nil {
 				return nil, nil, err
@@ -186,7 +199,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 	case b.whole && len(b.region.Meta.Peers) > 1 && resp.OnePcCommitTs != 0:
 		cm.c.metrics.multiRegionCommits.Inc()
 	}
-	cm.accept(req, resp)
+	cm.accept(req, resp, b.region)
 	return nil
 }
 
@@ -299,9 +312,12 @@ func (cm *committer) noteLost(req *kvrpcpb.PrewriteRequest) {
 }
 
 // accept takes over what a store answered: one that does not choose a commit ts makes it two phases.
-func (cm *committer) accept(req *kvrpcpb.PrewriteRequest, resp *kvrpcpb.PrewriteResponse) {
+func (cm *committer) accept(req *kvrpcpb.PrewriteRequest, resp *kvrpcpb.PrewriteResponse, from *Region) {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
+	if resp.OnePcCommitTs != 0 && !cm.lost { // or else another store may have committed
+		cm.onePCStore = from.Leader.GetStoreId()
+	}
 	if cm.onePCTS = resp.OnePcCommitTs; cm.onePCTS != 0 && cm.storeValidates {
 		cm.c.metrics.storeValidations.Inc()
 	}

@@ -2,6 +2,7 @@ package kvclient
 
 import (
 	"context"
+	"slices"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
@@ -17,15 +18,15 @@ const storeReadsMax = 256
 
 // mayValidateInStore reports whether the leader of the first batch is likely to commit the transaction in one phase.
 func (cm *committer) mayValidateInStore(ctx context.Context, bo *Backoff, batches []itemBatch) (bool, error) {
-	if cm.onePC || !cm.opts.OnePhaseValidation || len(cm.references) > 0 || len(cm.reads) > storeReadsMax ||
+	if cm.onePC || !cm.opts.OnePhaseValidation || len(cm.references) > 0 || len(cm.reads)+len(cm.locked) > storeReadsMax ||
 		cm.buf.bytes > wholeBytesMax || cm.locks == 0 || cm.opts.alwaysPrepares() {
 		return false, nil
 	}
 	c, first := cm.c, batches[0].region
 	store := first.Leader.GetStoreId()
 	likely, noted := store == c.opts.LocalStore.ID || c.oracle.leads(first), uint64(0)
-	for _, read := range cm.reads {
-		r, err := c.regions.locateFirst(ctx, bo, read.KeyRange)
+	for _, read := range cm.storeReads() {
+		r, err := c.regions.locateFirst(ctx, bo, KeyRange{read.Start, read.End})
 		if err != nil {
 			return false, err
 		}
@@ -42,14 +43,20 @@ func (cm *committer) mayValidateInStore(ctx context.Context, bo *Backoff, batche
 	return likely, nil
 }
 
+// storeReads returns all that a store has to validate.
+func (cm *committer) storeReads() []storage.ReadRange {
+	reads := slices.Grow(slices.Clip(cm.locked), len(cm.reads))
+	for _, read := range cm.reads {
+		reads = append(reads, storage.ReadRange{Start: read.Start, End: read.End, TS: read.ts})
+	}
+	return reads
+}
+
 // sendValidating makes one attempt of a prewrite that the store may validate and commit.
 func (cm *committer) sendValidating(
 	ctx context.Context, st Store, r *Region, req *kvrpcpb.PrewriteRequest,
 ) (*kvrpcpb.PrewriteResponse, error) {
-	p := storage.Piggyback{Validate: true, Reads: make([]storage.ReadRange, len(cm.reads))}
-	for i, read := range cm.reads {
-		p.Reads[i] = storage.ReadRange{Start: read.Start, End: read.End, TS: read.ts}
-	}
+	p := storage.Piggyback{Validate: true, Reads: cm.storeReads()}
 	if inProcess(st) {
 		return st.KvPrewrite(storage.WithPiggyback(ctx, &p), req)
 	}

@@ -25,6 +25,9 @@ type Txn struct {
 	pess      *pessimism // nil: optimistic
 	bulk      *bulk      // nil: all writes are in buf
 	guard     *guards    // has the locks of Guard; nil: there are none
+	ranges    rangeLocks
+	// commitWait is how long Commit waits for locks; 0 means Options.WriteBudget.
+	commitWait time.Duration
 
 	references        map[string]Reference // those that Commit checks
 	removals          map[string]Reference // those that ConfirmRemovals checks
@@ -111,7 +114,10 @@ func (t *Txn) Impatient() { t.impatient = true }
 // commits.
 func (t *Txn) Yield() { t.yields = true }
 
-// holdingWaitMax bounds a wait of a commit that holds locks. The deadlock detector does not see these waits.
+// SetCommitWait bounds how long the Commit of a transaction that is not impatient waits for the locks of other transactions.
+func (t *Txn) SetCommitWait(d time.Duration) { t.commitWait = d }
+
+// holdingWaitMax bounds a wait of a commit that holds locks. The deadlock detector sees only its waits for range locks.
 const holdingWaitMax = time.Second
 
 // Fence says, when a transaction is about to commit, up to which timestamp it may. An error ends the transaction. ctx is that of Commit: a fence
@@ -132,8 +138,8 @@ func (t *Txn) SetPriority(p kvrpcpb.CommandPri) { t.priority = p }
 // SetResourceControl has the transaction's requests belong to a resource group. It is called before the first.
 func (t *Txn) SetResourceControl(c ResourceControl) { t.first.control = c }
 
-// impatientMax is how long an impatient transaction waits for a lock.
-const impatientMax = 50 * time.Millisecond
+// ImpatientWait is how long an impatient transaction waits for a lock.
+const ImpatientWait = 50 * time.Millisecond
 
 // Snapshot reads without the transaction's own writes.
 func (t *Txn) Snapshot() *Snapshot { return t.snap }
@@ -343,6 +349,9 @@ func (t *Txn) Savepoint() int {
 
 // RollbackTo undoes all writes since the savepoint. Not for a bulk write.
 func (t *Txn) RollbackTo(savepoint int) {
+	if savepoint < t.Savepoint() {
+		defer t.ranges.rolledBack()
+	}
 	if s := t.buf.spill; s != nil {
 		s.rollbackTo(savepoint)
 		return
@@ -381,6 +390,7 @@ func (t *Txn) Rollback() {
 	}
 	t.ended = true
 	t.countMemory(0)
+	t.ranges.release()
 	if s := t.buf.spill; s != nil {
 		s.rollback()
 		t.buf = buffer{}

@@ -96,7 +96,10 @@ func (m *Manager) commitSpans(ctx context.Context, pb *kvrpcpb.Context, decided 
 			(len(upper) == 0 || bytes.Compare(s.Upper, upper) <= 0)
 	}
 	var committed []uint64
-	defer func() { m.waits.wakeBehind(committed) }()
+	defer func() {
+		m.waits.wakeBehind(committed)
+		m.rangeLocks.wakeFor(func(*rangeWaiter) bool { return len(committed) > 0 })
+	}()
 	return m.endSpans(ctx, pb, want, func(c *command, s storage.PreparedSpan) (*storage.PreparedSpan, error) {
 		lock, err := mvcc.ParseLock(s.Lock)
 		if commitTS := decided[s.StartTS]; err == nil && commitTS >= lock.MinCommitTS { // or else the commit of each key fails

@@ -63,9 +63,9 @@ func (m *Manager) enqueueWithoutLatch(ctx context.Context, r *lockRequest) (queu
 	return true, nil
 }
 
-// grant records that the request has acquired its lock, and returns the lock. value is the version committed at commitTS, or nil
+// inherit records that the request has acquired its lock, and returns the lock. value is the version committed at commitTS, or nil
 // for a delete.
-func (r *lockRequest) grant(value []byte, commitTS uint64) *mvcc.Lock {
+func (r *lockRequest) inherit(value []byte, commitTS uint64) *mvcc.Lock {
 	k := &r.keys[0]
 	k.value, k.exists, k.conflictTS = value, value != nil, commitTS
 	k.lock = r.newLock(k).Clone()
@@ -90,7 +90,9 @@ func (p *prewrite) releaseEarly(c *command) {
 		if c.m.latches.awaited(hash) {
 			continue
 		}
-		next := c.m.waits.dequeueForEarlyGrant(k.Key)
+		next := c.m.waits.dequeueForEarlyGrant(k.Key, func(r *lockRequest) bool {
+			return c.m.grant(c.leads, k.Key, r.wanted(&r.keys[0])) == nil
+		})
 		if next == nil {
 			continue
 		}
@@ -98,7 +100,7 @@ func (p *prewrite) releaseEarly(c *command) {
 		if k.Op != kvrpcpb.Op_Del {
 			value = append([]byte{}, k.Value...)
 		}
-		c.m.memory.apply(c.leads, []memoryChange{{k.encoded, next.request.grant(value, p.onePCTS)}})
+		c.m.memory.apply(c.leads, []memoryChange{{k.encoded, next.request.inherit(value, p.onePCTS)}})
 		c.changes = slices.Delete(c.changes, at, at+1)
 		c.released = append(c.released, releasedLock{memoryChange{k.encoded, k.own}, hash})
 		p.released = append(p.released, k.Key)
@@ -141,11 +143,11 @@ func (p *prewrite) stillHeld() [][]byte {
 
 // dequeueForEarlyGrant removes and returns the first waiter for a key if it can be granted the lock early, and otherwise returns
 // nil. The caller must grant the lock and close woken.
-func (l *lockWaits) dequeueForEarlyGrant(key []byte) *lockWait {
+func (l *lockWaits) dequeueForEarlyGrant(key []byte, granted func(*lockRequest) bool) *lockWait {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	queue := l.byKey[string(key)]
-	if len(queue) == 0 || queue[0].request == nil {
+	if len(queue) == 0 || queue[0].request == nil || !granted(queue[0].request) {
 		return nil
 	}
 	next := queue[0]

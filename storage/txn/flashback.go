@@ -103,6 +103,7 @@ func (f *flashback) finish(ctx context.Context) error {
 	if err := f.rewrite(ctx); err != nil {
 		return err
 	}
+	f.m.rangeLocks.forget(f.at.ID)
 	if err := f.m.store.FinishFlashback(ctx, f.at); err != nil {
 		return err
 	}

@@ -27,6 +27,7 @@ import (
 // read or written under the new descriptors, and does not wait.
 func (m *Manager) Split(region, term uint64, regions []*metapb.Region, firstTerm uint64) {
 	m.memory.split(region, term, regions, firstTerm)
+	m.rangeLocks.split(region, term, regions, firstTerm)
 }
 
 func (m *memoryLocks) split(id, term uint64, regions []*metapb.Region, firstTerm uint64) {
@@ -123,6 +124,7 @@ func (m *Manager) storeLocks(ctx context.Context, pb *kvrpcpb.Context, list []me
 // are to be told where the keys are now. It is called once reads of these keys are refused here, and does not wait.
 func (m *Manager) Lose(regionID uint64, left *metapb.Region) {
 	m.waits.lose(regionID, left)
+	m.rangeLocks.wakeFor(func(w *rangeWaiter) bool { return w.region == regionID })
 }
 
 // Resume keeps locks in memory again: the leadership in term lasts after all, or the split is done.

@@ -167,14 +167,19 @@ func (m *Manager) awaitEvents(ctx context.Context, r *lockRequest, timeout <-cha
 func (m *Manager) detect(r *lockRequest) []*deadlock.WaitForEntry {
 	w, waits := r.wait, m.waits.reports(r.wait)
 	for _, wait := range waits {
-		m.opts.Detector.Detect(wait, func(chain []*deadlock.WaitForEntry) {
-			select {
-			case w.circle <- deadlockError(wait, chain):
-			default: // one circle is enough
-			}
-		})
+		m.detectInto(w.circle, wait)
 	}
 	return waits
+}
+
+// detectInto reports a wait. If it closes a cycle, its error is sent to cycle, unless that is full.
+func (m *Manager) detectInto(cycle chan<- *mvcc.DeadlockError, wait *deadlock.WaitForEntry) {
+	m.opts.Detector.Detect(wait, func(chain []*deadlock.WaitForEntry) {
+		select {
+		case cycle <- deadlockError(wait, chain):
+		default: // one is enough
+		}
+	})
 }
 
 // detected reports that the waits are over.

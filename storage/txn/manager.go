@@ -25,6 +25,8 @@ type ManagerOptions struct {
 	// LockMemory is how many bytes of pessimistic locks are kept in memory instead of being replicated, 64 MiB by default.
 	// Negative: none.
 	LockMemory int64
+	// RangeLockMemory is how many bytes of range locks are kept, 64 MiB by default. Further ones are only validated at commit.
+	RangeLockMemory int64
 	// Detector finds deadlocks; by default one that knows the waits of this store alone.
 	Detector Detector
 	// After returns a channel that receives when the duration has passed, time.After by default.
@@ -68,6 +70,8 @@ type Manager struct {
 	inherited priorityInheritance
 	opts      ManagerOptions
 	metrics   metrics
+
+	rangeLocks *rangeTable
 	// known is conc.Known. Making that method value would be an allocation for each read.
 	known func(startTS uint64) (mvcc.TxnState, bool)
 }
@@ -78,11 +82,11 @@ func NewManager(store storage.Store, c *Concurrency, o ManagerOptions) *Manager 
 	regions, _ := store.(storage.WholeStore)
 	m := &Manager{
 		store: store, regions: regions, conc: c, latches: newLatches(o.Now), memory: newMemoryLocks(o.LockMemory), recent: newRecentWrites(recentBits),
-		waits: newLockWaits(), opts: o, metrics: newMetrics(), known: c.Known,
+		waits: newLockWaits(), opts: o, metrics: newMetrics(), known: c.Known, rangeLocks: newRangeTable(o.RangeLockMemory, o.Now),
 	}
 	m.latches.resume, m.ranges.resume = o.Resume, o.Resume
 	if m.deferring, _ = store.(storage.DeferringStore); m.deferring != nil {
-		m.latches.onWait = m.deferring.FlushDeferred
+		m.latches.onWait, m.ranges.onWait = m.deferring.FlushDeferred, m.deferring.FlushDeferred
 	}
 	return m
 }
@@ -93,6 +97,7 @@ const DefaultLockWait = time.Second
 func (o ManagerOptions) withDefaults() ManagerOptions {
 	o.LockWait = cmp.Or(o.LockWait, DefaultLockWait)
 	o.LockMemory = cmp.Or(o.LockMemory, 64<<20)
+	o.RangeLockMemory = cmp.Or(o.RangeLockMemory, 64<<20)
 	if o.After == nil {
 		o.After = time.After
 	}
@@ -345,6 +350,7 @@ func (c *command) end() {
 func (m *Manager) Retain(here func(regionID uint64) (term uint64, ok bool)) {
 	m.conc.retain(func(id uint64) bool { _, ok := here(id); return ok })
 	m.memory.retain(here)
+	m.rangeLocks.retain(here)
 }
 
 // staleCommand is for a command that was overtaken by a change of its region.

@@ -326,6 +326,27 @@ func (m *memoryLocks) between(region uint64, start, end []byte) (list []memoryLo
 	return list, r.term
 }
 
+// within lists the locks of a leadership in ascending, bounded ranges of encoded keys, in key order.
+func (m *memoryLocks) within(at leadership, ranges []storage.ReadRange) (list []memoryLock) {
+	if m.known.Load() == 0 {
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r, _ := m.of(at)
+	if r == nil {
+		return nil
+	}
+	lower, upper := string(ranges[0].Start), string(ranges[len(ranges)-1].End)
+	for key, l := range r.locks {
+		if lower <= key && key < upper && rangeOf(ranges, []byte(key)) != nil {
+			list = append(list, memoryLock{[]byte(key), l})
+		}
+	}
+	sortLocks(list)
+	return list
+}
+
 func sortLocks(list []memoryLock) {
 	slices.SortFunc(list, func(a, b memoryLock) int { return bytes.Compare(a.key, b.key) })
 }

@@ -58,7 +58,8 @@ func (m *Manager) lockUnderLatch(ctx context.Context, n *nativeLock, l *storage.
 		return nil, false
 	}
 	leads := leadershipOf(snap)
-	if ok = m.isUntouched(snap, leads, k, l.StartTS); ok {
+	want := wantedLock{txn: l.StartTS, forUpdateTS: l.ForUpdateTS, queues: true}
+	if ok = m.isUntouched(snap, leads, k, l.StartTS) && m.grant(leads, k.user, want) == nil; ok {
 		value, err = n.read(snap, k.encoded, l.ForUpdateTS)
 	}
 	if join(err, snap.Close()) != nil || !ok || !m.memory.hasRoom(leads, l.StartTS, 0) {
@@ -69,7 +70,6 @@ func (m *Manager) lockUnderLatch(ctx context.Context, n *nativeLock, l *storage.
 		MinCommitTS: l.MinCommitTS,
 	}).Clone()
 	if ok = m.memory.apply(leads, []memoryChange{{k.encoded, lock}}); ok {
-		m.conc.UpdateMaxTS(l.ForUpdateTS)
 		m.hold(k.user, lock)
 	}
 	return value, ok

@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/internal/inline"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -63,6 +64,9 @@ type lockKey struct {
 func (m *Manager) PessimisticLock(ctx context.Context, req *kvrpcpb.PessimisticLockRequest) (*kvrpcpb.PessimisticLockResponse, error) {
 	if skipsLocked(req) {
 		return m.lockFree(ctx, req)
+	}
+	if len(req.Mutations) > 0 && storage.IsRangeOp(req.Mutations[0].GetOp()) {
+		return m.serveRanges(ctx, req)
 	}
 	r := lockRequests.Get().(*lockRequest)
 	r.req = req
@@ -158,6 +162,9 @@ func (r *lockRequest) lockKey(c *command, k *lockKey) (blocked *mvcc.Lock, err e
 	case lock != nil && lock.Type != mvcc.LockPessimistic:
 		return nil, &mvcc.AbortError{Reason: fmt.Sprintf("pessimistic lock: transaction %d has prewritten key %x", lock.StartTS, k.user)}
 	case lock == nil, lock.Shared && !k.shared: // the latter may have been taken at a newer for_update_ts than this request's
+		if err := c.m.grant(c.leads, k.user, r.wanted(k)); err != nil {
+			return nil, err
+		}
 		if err := r.checkVersions(c, k); err != nil {
 			return nil, err
 		}
@@ -172,6 +179,11 @@ func (r *lockRequest) lockKey(c *command, k *lockKey) (blocked *mvcc.Lock, err e
 	}
 	r.writeLock(c, k, lock)
 	return nil, nil
+}
+
+// wanted describes the request for a key.
+func (r *lockRequest) wanted(k *lockKey) wantedLock {
+	return wantedLock{txn: r.req.StartVersion, forUpdateTS: r.req.ForUpdateTs, shared: k.shared, queues: r.req.WaitTimeout >= 0}
 }
 
 // findLock returns the lock that the transaction has on a key, or the one in its way: nothing, if it may take a new one.
@@ -324,16 +336,16 @@ func pessimisticLock(req *kvrpcpb.PessimisticLockRequest) *mvcc.Lock {
 	}
 }
 
-// details reports the time spent waiting for locks, as TiKV does. It returns nil if there was no wait.
-func (r *lockRequest) details() *kvrpcpb.ExecDetailsV2 {
-	if r.queued <= 0 {
+// lockWaitDetails reports the time spent waiting for locks, as TiKV does. It returns nil if there was no wait.
+func lockWaitDetails(queued time.Duration) *kvrpcpb.ExecDetailsV2 {
+	if queued <= 0 {
 		return nil
 	}
-	return &kvrpcpb.ExecDetailsV2{WriteDetail: &kvrpcpb.WriteDetail{PessimisticLockWaitNanos: uint64(r.queued)}}
+	return &kvrpcpb.ExecDetailsV2{WriteDetail: &kvrpcpb.WriteDetail{PessimisticLockWaitNanos: uint64(queued)}}
 }
 
 func (r *lockRequest) failed(e *kvrpcpb.KeyError) *kvrpcpb.PessimisticLockResponse {
-	resp := &kvrpcpb.PessimisticLockResponse{Errors: []*kvrpcpb.KeyError{e}, ExecDetailsV2: r.details()}
+	resp := &kvrpcpb.PessimisticLockResponse{Errors: []*kvrpcpb.KeyError{e}, ExecDetailsV2: lockWaitDetails(r.queued)}
 	if r.forces() {
 		for range r.req.Mutations {
 			resp.Results = append(resp.Results, &kvrpcpb.PessimisticLockKeyResult{Type: kvrpcpb.PessimisticLockKeyResultType_LockResultFailed})
@@ -349,7 +361,7 @@ func (r *lockRequest) response() *kvrpcpb.PessimisticLockResponse {
 		results [1]*kvrpcpb.PessimisticLockKeyResult
 	})
 	resp := &out.resp
-	resp.ExecDetailsV2 = r.details()
+	resp.ExecDetailsV2 = lockWaitDetails(r.queued)
 	if r.forces() && len(r.keys) > 0 {
 		resp.Results = out.results[:0]
 	}

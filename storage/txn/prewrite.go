@@ -163,6 +163,9 @@ func (p *prewrite) heir() uint64 {
 
 // tellWaiting tells the requests that wait for pessimistic locks what became of them.
 func (p *prewrite) tellWaiting(m *Manager) {
+	if m.rangeLocks.has(p.req.StartVersion) { // the locks of the keys replace their intents
+		m.rangeLocks.unlock(p.req.StartVersion, intentsOn(p.userKeys))
+	}
 	switch {
 	case p.committedTS > 0:
 	case p.onePCTS > 0 && (p.pessimistic() || p.validates): // an optimistic transaction can hold shared locks
@@ -273,6 +276,9 @@ func (p *prewrite) checkAll(c *command, keys []prewriteKey) error {
 	for i := range keys {
 		k := &keys[i]
 		err := p.check(c, k)
+		if err == nil && p.committedTS == 0 {
+			err = p.checkRangeLocks(c, k)
+		}
 		if err == nil && (k.Op == kvrpcpb.Op_Lock || k.shares()) && p.req.TryOnePc {
 			k.lastChangeTS, k.lastChangeVersions, err = c.lastChange(k.encoded, mvcc.TSMax)
 		}
@@ -437,6 +443,7 @@ func (p *prewrite) commitAtOnce(c *command, keys []prewriteKey, commitTS uint64)
 		}
 	}
 	p.onePCTS = commitTS
+	c.m.rangeLocks.release(p.req.StartVersion, false) // the latches and the in-memory locks protect the write until it is applied
 	if p.pessimistic() {
 		c.ends = p
 	}

@@ -55,6 +55,22 @@ func (p *prewrite) blocked(c *command, k *prewriteKey, lock *mvcc.Lock) error {
 	return err
 }
 
+// checkRangeLocks notes a range lock that keeps the transaction from locking a key.
+func (p *prewrite) checkRangeLocks(c *command, k *prewriteKey) error {
+	if !k.pending() || k.own != nil && (!k.own.Shared || k.shares()) {
+		return nil
+	}
+	err := c.m.grant(c.leads, k.Key, wantedLock{txn: p.req.StartVersion, shared: k.shares(), queues: true})
+	if err == nil {
+		return nil
+	}
+	if pb, locked := mvcc.KeyError(err); locked {
+		p.locked = append(p.locked, pb)
+		return p.unlessCommitted(c, k, nil)
+	}
+	return err
+}
+
 // checkOwnLock: the key is prewritten already, or held by the transaction's pessimistic lock, which keeps newer versions
 // away.
 func (p *prewrite) checkOwnLock(c *command, k *prewriteKey, lock *mvcc.Lock) error {

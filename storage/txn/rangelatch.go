@@ -6,10 +6,12 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/scree-db/scree/storage"
 )
 
 // rangeLatches order the commands on keys and the deletions of ranges, which cannot name their keys. The end of a pending span
-// counts as such a deletion.
+// counts as such a deletion, and so does the grant of range locks.
 //
 // A command writes records that depend on what it has read: a write record on the long value of its lock, a delta on its base. If a
 // range were deleted between the command's snapshot and its write, the record would outlive what it depends on. So of a command and
@@ -22,18 +24,24 @@ type rangeLatches struct {
 	deletions atomic.Pointer[[]*rangeDeletion] // that have begun and not ended; the slice is never changed
 	shards    [latchShards]commandList
 	resume    func(context.Context) // see ManagerOptions.Resume
+	onWait    func()                // if not nil, called before a deletion waits for commands
 }
 
-// rangeDeletion is the deletion of the user keys in [start, end). An empty end is no bound.
+// rangeDeletion is the deletion of ascending ranges of user keys. An empty end is no bound.
 type rangeDeletion struct {
-	start, end []byte
-	done       chan struct{}
+	ranges []storage.ReadRange
+	done   chan struct{}
 }
 
-// covers reports whether one of the ascending keys is in the range.
+// covers reports whether one of the ascending keys is in the ranges.
 func (d *rangeDeletion) covers(keys [][]byte) bool {
-	i, _ := slices.BinarySearchFunc(keys, d.start, bytes.Compare)
-	return i < len(keys) && within(keys[i], d.start, d.end)
+	for _, r := range d.ranges {
+		i, _ := slices.BinarySearchFunc(keys, r.Start, bytes.Compare)
+		if keys = keys[i:]; len(keys) == 0 || within(keys[0], r.Start, r.End) {
+			return len(keys) > 0
+		}
+	}
+	return false
 }
 
 // commandList has some of the commands that have entered.
@@ -90,7 +98,12 @@ func (e *rangeEntry) leave() {
 
 // acquire returns when no command on a key of the range is in progress, and keeps new ones waiting until release is called.
 func (l *rangeLatches) acquire(ctx context.Context, start, end []byte) (release func(), err error) {
-	d := &rangeDeletion{start, end, make(chan struct{})}
+	return l.acquireAll(ctx, []storage.ReadRange{{Start: start, End: end}})
+}
+
+// acquireAll is acquire for ascending ranges.
+func (l *rangeLatches) acquireAll(ctx context.Context, ranges []storage.ReadRange) (release func(), err error) {
+	d := &rangeDeletion{ranges, make(chan struct{})}
 	l.update(func(all []*rangeDeletion) []*rangeDeletion { return append(all, d) })
 	release = func() {
 		l.update(func(all []*rangeDeletion) []*rangeDeletion {
@@ -100,6 +113,9 @@ func (l *rangeLatches) acquire(ctx context.Context, start, end []byte) (release 
 	}
 	for i := range l.shards {
 		for _, left := range l.shards[i].before(d) {
+			if l.onWait != nil {
+				l.onWait()
+			}
 			if err := l.await(ctx, left); err != nil {
 				release()
 				return nil, err

@@ -100,7 +100,7 @@ func isHeld(l *kvrpcpb.LockInfo, req *kvrpcpb.PessimisticLockRequest) bool {
 		return slices.ContainsFunc(l.SharedLockInfos, func(h *kvrpcpb.LockInfo) bool { return isHeld(h, req) })
 	case l.LockVersion == req.StartVersion:
 		return false
-	case slices.Contains(req.Context.GetResolvedLocks(), l.LockVersion):
+	case l.LockType == storage.OpLockRanges || slices.Contains(req.Context.GetResolvedLocks(), l.LockVersion):
 		return true
 	}
 	expired := tso.Physical(l.LockVersion)+int64(l.LockTtl) < tso.Physical(req.ForUpdateTs)

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/pingcap/kvproto/pkg/metapb"
+
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -16,6 +18,8 @@ import (
 //
 // These are the steps of the client's two phases, with in-memory locks in place of stored ones. The store only ever finds the reads
 // valid. In any doubt it prewrites as the request says, and the client validates.
+//
+// A read with a lock mode needs no scan while the store has held its range lock. Otherwise it must also be free of conflicting locks.
 
 // validatedRegionsMax bounds the regions that a validation reads while it holds latches.
 const validatedRegionsMax = 64
@@ -27,11 +31,17 @@ func (m *Manager) asksValidation(p *prewrite) bool {
 
 // validate returns a new commit timestamp up to which the transaction's reads are unchanged, or storage.ErrApart. g is published.
 func (m *Manager) validate(ctx context.Context, p *prewrite, g *guard) (commitTS uint64, err error) {
+	v := validation{m: m, txn: p.req.StartVersion}
+	for _, r := range p.piggyback.Reads { // before the timestamp, so that the commit of a lock that is gone counts as a change
+		if err := v.checkUnlocked(ctx, r); err != nil {
+			return 0, err
+		}
+	}
 	ts, limit := p.piggyback.NewTS(ctx), p.req.MaxCommitTs
 	if ts < g.lock.MinCommitTS || limit != 0 && ts > limit {
 		return 0, storage.ErrApart
 	}
-	v := validation{m: m, opts: mvcc.ReadOptions{TS: ts, BypassLocks: []uint64{p.req.StartVersion}}}
+	v.opts = mvcc.ReadOptions{TS: ts, BypassLocks: []uint64{v.txn}}
 	for _, r := range p.piggyback.Reads { // before all snapshots; see Concurrency
 		if m.conc.ReadCheck(ts, r.Start, r.End, v.opts.BypassLocks) != nil {
 			return 0, storage.ErrApart
@@ -49,29 +59,68 @@ func (m *Manager) validate(ctx context.Context, p *prewrite, g *guard) (commitTS
 // validation scans ranges for changes, with one snapshot for each region.
 type validation struct {
 	m         *Manager
+	txn       uint64
 	opts      mvcc.ReadOptions
 	snapshots []storage.Snapshot
 }
 
-// check returns nil if a range has no change after its read.
-func (v *validation) check(ctx context.Context, r storage.ReadRange) error {
-	for start, last := r.Start, false; !last; {
-		snap, err := v.snapshotOf(ctx, mvcc.EncodeKey(start))
-		if err != nil {
-			return err
+// eachRegion calls f with the parts of a range by region.
+func (v *validation) eachRegion(r storage.ReadRange, f func(*metapb.Region, storage.ReadRange) error) (err error) {
+	for part, last := r, false; !last; part.Start, part.End = part.End, r.End {
+		region := v.m.regions.Locate(mvcc.EncodeKey(part.Start))
+		if region == nil {
+			return storage.ErrApart
 		}
-		end, bound := r.End, snap.Region().GetEndKey()
-		if last = len(bound) == 0 || len(end) > 0 && bytes.Compare(mvcc.EncodeKey(end), bound) <= 0; !last {
-			if end, err = mvcc.DecodeKey(nil, bound); err != nil || bytes.Compare(end, start) <= 0 { // a bound among raw keys
+		bound := region.GetEndKey()
+		if last = len(bound) == 0 || len(r.End) > 0 && bytes.Compare(mvcc.EncodeKey(r.End), bound) <= 0; !last {
+			if part.End, err = mvcc.DecodeKey(nil, bound); err != nil || bytes.Compare(part.End, part.Start) <= 0 { // among raw keys
 				return storage.ErrApart
 			}
 		}
-		if err := v.checkRegion(snap, start, end, r.TS); err != nil {
+		if err := f(region, part); err != nil {
 			return err
 		}
-		start = end
 	}
 	return nil
+}
+
+// checkUnlocked returns nil if a range has no lock mode, or could be locked at once.
+func (v *validation) checkUnlocked(ctx context.Context, r storage.ReadRange) error {
+	if r.Mode == 0 {
+		return nil
+	}
+	if bytes.Compare(r.Start, r.End) >= 0 {
+		return storage.ErrApart
+	}
+	return v.eachRegion(r, func(region *metapb.Region, part storage.ReadRange) error {
+		m, ranges, target := v.m, []storage.ReadRange{part}, storage.Region{ID: region.GetId(), Epoch: region.GetRegionEpoch()}
+		at, err := m.leadershipOver(ctx, target, ranges)
+		if err != nil || len(m.rangeLocks.unprotected(at, v.txn, ranges)) == 0 {
+			return err
+		}
+		blockers, _, err := m.rangeLocks.obstacles(at, &rangeWaiter{region: at.region, txn: v.txn, ranges: ranges}, neverYield)
+		if err == nil && blockers == nil {
+			var snap storage.Snapshot
+			if snap, blockers, err = m.findKeyLocks(ctx, at, target, v.txn, ranges); snap != nil {
+				err = join(err, snap.Close())
+			}
+		}
+		if err == nil && blockers != nil {
+			return storage.ErrApart
+		}
+		return err
+	})
+}
+
+// check returns nil if a range has no change after its read.
+func (v *validation) check(ctx context.Context, r storage.ReadRange) error {
+	return v.eachRegion(r, func(region *metapb.Region, part storage.ReadRange) error {
+		snap, err := v.snapshotOf(ctx, region)
+		if err != nil || r.Mode != 0 && len(v.m.rangeLocks.unprotected(leadershipOf(snap), v.txn, []storage.ReadRange{part})) == 0 {
+			return err
+		}
+		return v.checkRegion(snap, part.Start, part.End, part.TS)
+	})
 }
 
 func (v *validation) checkRegion(snap storage.Snapshot, start, end []byte, from uint64) error {
@@ -89,15 +138,14 @@ func (v *validation) checkRegion(snap storage.Snapshot, start, end []byte, from 
 	return join(err, scan.Close())
 }
 
-// snapshotOf returns the leader's snapshot of the region that contains an encoded key.
-func (v *validation) snapshotOf(ctx context.Context, key []byte) (storage.Snapshot, error) {
+// snapshotOf returns the leader's snapshot of a region, which has the given bounds.
+func (v *validation) snapshotOf(ctx context.Context, region *metapb.Region) (storage.Snapshot, error) {
 	for _, snap := range v.snapshots {
-		if within(key, snap.Region().GetStartKey(), snap.Region().GetEndKey()) {
+		if at := leadershipOf(snap); at.region == region.GetId() && at.version == region.GetRegionEpoch().GetVersion() {
 			return snap, nil
 		}
 	}
-	region := v.m.regions.Locate(key)
-	if region == nil || len(v.snapshots) == validatedRegionsMax {
+	if len(v.snapshots) == validatedRegionsMax {
 		return nil, storage.ErrApart
 	}
 	at := storage.Region{ID: region.GetId(), Epoch: region.GetRegionEpoch()}

@@ -342,13 +342,16 @@ func (l *lockWaits) entries() (out []*deadlock.WaitForEntry) {
 }
 
 // LockWaits describes the pessimistic lock requests that wait on this store.
-func (m *Manager) LockWaits() []*deadlock.WaitForEntry { return m.waits.entries() }
+func (m *Manager) LockWaits() []*deadlock.WaitForEntry {
+	return append(m.waits.entries(), m.rangeLocks.waits()...)
+}
 
 // wake tells waiting requests that locks on the keys may be gone. To be called after the write.
 func (m *Manager) wake(keys [][]byte) {
 	if m.waits.waiting.Load() > 0 {
 		m.waits.wake(keys)
 	}
+	m.rangeLocks.wakeKeys(keys)
 }
 
 // hold tells waiting requests that a key is locked anew. To be called after the write.

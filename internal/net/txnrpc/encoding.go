@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"github.com/scree-db/scree/storage"
 )
@@ -11,7 +12,8 @@ import (
 // The messages. Numbers are uvarints, and a list or a key begins with its length.
 //
 //	envelope          length of the header (4 bytes, big-endian), header, TiKV's message
-//	request header    floor, early locks, follower, list of regions, validate, list of (start, end, timestamp)
+//	request header    floor, early locks, follower, list of regions, validate, list of (start, end, timestamp), and from cluster
+//	                  version 0.7 the list of their lock modes, if one is not 0
 //	response header   timestamp, list of synced positions, whether a barrier follows, barrier
 //	barrier request   timestamp, number of new timestamps, list of regions
 //	barrier response  list of new timestamps, barrier
@@ -109,6 +111,12 @@ func encodeRequestHeader(p *storage.Piggyback, earlyLocks bool) (m blob) {
 		m.addKey(r.End)
 		m.add(r.TS)
 	}
+	if slices.ContainsFunc(p.Reads, func(r storage.ReadRange) bool { return r.Mode != 0 }) {
+		m.add(uint64(len(p.Reads)))
+		for _, r := range p.Reads {
+			m.add(uint64(r.Mode))
+		}
+	}
 	return m
 }
 
@@ -116,6 +124,11 @@ func decodeRequestHeader(m blob) (p *storage.Piggyback, earlyLocks bool, err err
 	d, p := decoder{rest: m}, new(storage.Piggyback)
 	p.Floor, earlyLocks, p.Follower, p.Regions = d.flag(), d.flag(), d.number(), list(&d, d.number)
 	p.Validate, p.Reads = d.flag(), list(&d, d.readRange)
+	if len(d.rest) > 0 && d.length() == len(p.Reads) {
+		for i := range p.Reads {
+			p.Reads[i].Mode = storage.RangeMode(d.upTo(int(storage.RangeExclusive)))
+		}
+	}
 	return p, earlyLocks, d.end()
 }
 

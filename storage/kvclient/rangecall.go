@@ -1,0 +1,290 @@
+package kvclient
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/pingcap/kvproto/pkg/errorpb"
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/internal/waits"
+	"github.com/scree-db/scree/storage"
+)
+
+// rangeCall sends the requests of one operation on range locks; see storage.OpLockRanges. It may run in the background, so it uses
+// only the client and the start timestamp of its transaction.
+type rangeCall struct {
+	s     *rangeLocks
+	op    kvrpcpb.Op
+	ts    uint64 // later commits in the ranges have to be above it
+	wait  time.Duration
+	since time.Time
+	until time.Time
+	// hidden keeps the waits from the deadlock detector. brief also leaves the locks in the way unresolved.
+	hidden, brief bool
+}
+
+func (s *rangeLocks) newCall(op kvrpcpb.Op, wait time.Duration) rangeCall {
+	now := s.t.c.opts.Now()
+	return rangeCall{s: s, op: op, wait: wait, since: now, until: now.Add(wait)}
+}
+
+// rangeBatch is the ranges of one request.
+type rangeBatch struct {
+	region *Region
+	ranges []storage.ReadRange
+}
+
+func (b rangeBatch) target() *Region { return b.region }
+func (b rangeBatch) size() int       { return len(b.ranges) }
+
+// cutRanges divides normalized ranges by region and by number.
+func (c *Client) cutRanges(ctx context.Context, bo *Backoff, ranges []storage.ReadRange) (batches []rangeBatch, err error) {
+	for _, r := range ranges {
+		for bytes.Compare(r.Start, r.End) < 0 {
+			if n := len(batches); n == 0 || !batches[n-1].region.Range.contains(r.Start) || batches[n-1].size() == lockKeysMax {
+				region, err := c.regions.locateFirst(ctx, bo, KeyRange{r.Start, ranges[len(ranges)-1].End})
+				if err != nil {
+					return nil, err
+				}
+				batches = append(batches, rangeBatch{region: region})
+			}
+			b, part := &batches[len(batches)-1], r
+			part.End = KeyRange{r.Start, r.End}.intersect(b.region.Range).End
+			b.ranges, r.Start = append(b.ranges, part), part.End
+		}
+	}
+	return batches, nil
+}
+
+// all sends normalized ranges to their regions concurrently.
+func (call rangeCall) all(ctx context.Context, bo *Backoff, ranges []storage.ReadRange) error {
+	c := call.s.t.c
+	batches, err := c.cutRanges(ctx, bo, ranges)
+	if err != nil {
+		return err
+	}
+	return fanOut(ctx, c.router, bo, batches, call.batch)
+}
+
+// batch repeats a request until it is granted, or a live transaction has been in its way for too long.
+func (call rangeCall) batch(ctx context.Context, bo *Backoff, b rangeBatch) error {
+	c := call.s.t.c
+	var deadline time.Time // for resolving locks; zero until one is met
+	for mayWait := call.wait >= 0; ; {
+		resp, err := call.send(ctx, bo, b, mayWait)
+		if err != nil {
+			return err
+		}
+		if resp == nil {
+			return call.all(ctx, bo, b.ranges)
+		}
+		locks, err := splitLocks(resp.Errors)
+		if err != nil || len(locks) == 0 {
+			return err
+		}
+		if deadline.IsZero() {
+			deadline = resolveDeadline(c.opts.Now(), call.until)
+		}
+		alive, err := call.resolve(ctx, bo, locks, deadline)
+		switch {
+		case err != nil:
+			return err
+		case alive && call.wait < 0:
+			return &lockHeldError{locks[0].Key}
+		case alive && !c.opts.Now().Before(call.until):
+			return &LockTimeoutError{Lock: locks[0]}
+		}
+		mayWait = alive // a dead client may have left more locks than a response has
+	}
+}
+
+// send makes one attempt. It returns nil if the ranges have to be cut by region again.
+func (call rangeCall) send(ctx context.Context, bo *Backoff, b rangeBatch, mayWait bool) (*kvrpcpb.PessimisticLockResponse, error) {
+	c, first := call.s.t.c, b.ranges[0]
+	req := call.s.request(call.op, b.ranges)
+	req.ForUpdateTs, req.IsFirstLock, req.WaitTimeout = call.ts, call.hidden, -1
+	if mayWait {
+		req.WaitTimeout = max(1, call.until.Sub(c.opts.Now()).Milliseconds()+1)
+	}
+	tag := LockRequest{Since: call.since, Shared: first.Mode == storage.RangeShared, Range: first.Mode}.tag()
+	var resp *kvrpcpb.PessimisticLockResponse
+	done, err := c.sendTo(ctx, bo, b.region, func(st Store, r *Region) (_ *errorpb.Error, err error) {
+		if call.op == storage.OpLockRanges {
+			call.s.noteStore(r, first.Mode != storage.RangeIntent)
+		}
+		req.Context = r.Context()
+		req.Context.ResourceGroupTag = tag[:]
+		if resp, err = st.KvPessimisticLock(ctx, req); err != nil {
+			call.s.noteUnreplaced() // the request may still arrive
+		}
+		return resp.GetRegionError(), err
+	})
+	if !done {
+		return nil, unavailable(first.Start, err)
+	}
+	waits.QueuedFor(ctx, time.Duration(resp.ExecDetailsV2.GetWriteDetail().GetPessimisticLockWaitNanos()))
+	return resp, nil
+}
+
+// resolve removes the locks of transactions that have ended, and reports whether another one is in the way.
+func (call rangeCall) resolve(ctx context.Context, bo *Backoff, locks []*kvrpcpb.LockInfo, deadline time.Time) (alive bool, err error) {
+	if call.brief {
+		return true, nil
+	}
+	defer enterLockWait(ctx, locks[0]).Leave()
+	c := call.s.t.c
+	if len(locks) >= awaitedLocksMin && locks[0].TxnSize >= hugeTxn {
+		if waited, err := c.awaitOwnCommitBy(ctx, deadline, locks[0]); waited {
+			return false, err
+		}
+	}
+	err = c.resolveBy(ctx, deadline, func(ctx context.Context) (err error) {
+		_, alive, err = c.resolver.resolve(ctx, bo, 0, locks, true)
+		return err
+	})
+	if errors.Is(err, errResolveTimeout) {
+		return true, nil
+	}
+	return alive, err
+}
+
+func (s *rangeLocks) request(op kvrpcpb.Op, ranges []storage.ReadRange) *kvrpcpb.PessimisticLockRequest {
+	return &kvrpcpb.PessimisticLockRequest{
+		Mutations: storage.RangeMutations(op, ranges), StartVersion: s.t.startTS,
+		LockTtl: uint64(min(s.t.c.stretch(lockTTLMax), lockTTLStretched).Milliseconds()),
+	}
+}
+
+// noteStore records that the leader of r may get a lock. Locks never move to another store, so only those stores need to hear of the
+// transaction again.
+func (s *rangeLocks) noteStore(r *Region, unreplaced bool) {
+	s.requested.Store(true)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unreplaced = s.unreplaced || unreplaced
+	if !slices.ContainsFunc(s.stores, func(known *Region) bool { return known.Leader.GetStoreId() == r.Leader.GetStoreId() }) {
+		s.stores = append(s.stores, r)
+	}
+	if s.stopBeat == nil {
+		t, life := s.t, txnLifeMax
+		if t.single {
+			life = bulkLifeMax
+		}
+		s.stopBeat = t.c.startHeartbeat(&heartbeat{startTS: t.startTS, renew: s.renew}, t.c.opts.Now().Sub(t.began), lockTTLMax, life)
+	}
+}
+
+func (s *rangeLocks) noteUnreplaced() {
+	if s.requested.Load() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.unreplaced = true
+	}
+}
+
+// anyRange is for the operations that ignore their ranges.
+var anyRange = []storage.ReadRange{{Start: []byte("t"), End: []byte("u"), Mode: storage.RangeIntent}}
+
+func (s *rangeLocks) renew(ctx context.Context) {
+	s.mu.Lock()
+	stores := slices.Clone(s.stores)
+	s.mu.Unlock()
+	s.tell(ctx, stores, storage.OpRenewRanges, anyRange)
+}
+
+// release removes all range locks of the transaction. Others may wait for them, so they are gone when it returns, unless that would
+// take long.
+func (s *rangeLocks) release() {
+	s.stopFlush()
+	if stores := s.forget(); stores != nil {
+		s.tell(s.t.c.ctx, stores, storage.OpReleaseRanges, anyRange)
+	}
+}
+
+// releaseCommitted is release after a commit, which may have removed the locks already. store has committed it in one phase, unless
+// it is 0.
+func (s *rangeLocks) releaseCommitted(store uint64) {
+	s.mu.Lock()
+	unreplaced, late := s.unreplaced, s.cancelled
+	s.mu.Unlock()
+	if stores := s.forget(); unreplaced {
+		stores = slices.DeleteFunc(stores, func(r *Region) bool { return r.Leader.GetStoreId() == store && !late })
+		s.tell(s.t.c.ctx, stores, storage.OpReleaseRanges, anyRange)
+	}
+}
+
+// forget returns the stores that may have locks, and ends their renewal.
+func (s *rangeLocks) forget() (stores []*Region) {
+	if !s.requested.Load() {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.stopBeat != nil {
+		s.stopBeat()
+	}
+	stores, s.stores, s.stopBeat = s.stores, nil, nil
+	return stores
+}
+
+// tell sends an operation that cannot fail to the leaders of regions. It gives up on a store after releaseMax. The locks there then
+// expire.
+func (s *rangeLocks) tell(ctx context.Context, regions []*Region, op kvrpcpb.Op, ranges []storage.ReadRange) {
+	if len(regions) == 0 {
+		return
+	}
+	c := s.t.c
+	ctx, cancel := context.WithTimeout(ctx, c.stretch(releaseMax))
+	defer cancel()
+	send := func(r *Region) {
+		req := s.request(op, ranges)
+		req.Context = r.Context()
+		for bo := c.newBackoff(releaseMax / 8); ; {
+			st, err := c.stores.get(ctx, r.Leader.GetStoreId())
+			if err == nil {
+				_, err = st.KvPessimisticLock(ctx, req)
+			}
+			if err == nil {
+				return
+			}
+			if bo.wait(ctx, backoffStore, err) != nil {
+				c.opts.Logger.Warn("cannot reach a store about range locks; they will expire", "start_ts", req.StartVersion, "err", err)
+				return
+			}
+		}
+	}
+	var others sync.WaitGroup
+	for _, r := range regions[1:] {
+		others.Go(func() { send(r) })
+	}
+	send(regions[0])
+	others.Wait()
+}
+
+// awaitKeys waits until no range lock is in the way of locking ascending keys in a mode. It takes that mode on them, so that none
+// comes in between.
+func (s *rangeLocks) awaitKeys(ctx context.Context, bo *Backoff, keys [][]byte, mode storage.RangeMode, wait time.Duration) error {
+	ranges := make([]storage.ReadRange, len(keys))
+	for i, key := range keys {
+		r := pointRange(key)
+		ranges[i] = storage.ReadRange{Start: r.Start, End: r.End, Mode: mode}
+	}
+	s.requested.Store(true)
+	s.noteUnreplaced() // the keys may not get their locks
+	return s.newCall(storage.OpLockRanges, max(wait, 0)).all(ctx, bo, normalize(ranges))
+}
+
+// keysBehindRanges returns the keys of those locks that are range locks.
+func keysBehindRanges(locks []*kvrpcpb.LockInfo) (keys [][]byte) {
+	for _, l := range locks {
+		if l.LockType == storage.OpLockRanges {
+			keys = append(keys, l.Key)
+		}
+	}
+	return keys
+}

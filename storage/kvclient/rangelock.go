@@ -1,0 +1,329 @@
+package kvclient
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/RaduBerinde/axisds/regiontree"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/invariants"
+	"github.com/scree-db/scree/storage"
+)
+
+// RangeLock names a bounded key range that a transaction has read, and that others must not change until it ends.
+// Range locks need cluster version 0.7; see docs/internals/range-locks.md.
+type RangeLock struct {
+	KeyRange
+	// Exclusive also keeps other transactions from locking keys in the range.
+	Exclusive bool
+}
+
+// PointRange returns the range that contains only key.
+func PointRange(key []byte) KeyRange { return pointRange(key) }
+
+// rangeLocks is the state of a transaction's range locks. mu guards all fields but t and requested.
+//
+// Invariant: the transaction commits only if no other one has changed a range of protected between its read and the commit. Stores
+// may lose locks, so Commit checks each range. That needs no scan where the lock has been held throughout.
+type rangeLocks struct {
+	t *Txn
+	// requested is set before the first request that may leave a lock.
+	requested atomic.Bool
+
+	mu        sync.Mutex
+	protected *rangeTree // nil if it is empty
+	bytes     int        // of protected
+	stores    []*Region  // a region of each store that may have locks
+	stopBeat  func()     // nil if stores is empty
+	// unreplaced is set if the stores may have locks other than intents on written keys, which a prewrite replaces.
+	unreplaced bool
+	intents
+}
+
+type rangeTree = regiontree.T[[]byte, rangeState]
+
+type rangeState struct {
+	mode storage.RangeMode
+	ts   uint64 // of the earliest read
+}
+
+// rangeBytesMax is the memory of a transaction's range locks, and that of its intents, beyond which further ones are escalated to
+// their whole index. It is enough for some 50,000 short keys.
+const rangeBytesMax = 8 << 20
+
+func rangeBytes(r KeyRange) int { return len(r.Start) + len(r.End) + 128 }
+
+// escalate widens a range to the records or the index of the table that it begins in. Other ranges stay as they are.
+func escalate(r KeyRange) KeyRange {
+	n := tablekey.IndexPrefixLen
+	if len(r.Start) >= tablekey.RecordPrefixLen && r.Start[tablekey.RecordPrefixLen-1] == 'r' {
+		n = tablekey.RecordPrefixLen
+	}
+	if len(r.Start) < n || r.Start[0] != 't' {
+		return r
+	}
+	whole := PrefixRange(r.Start[:n:n])
+	return KeyRange{whole.Start, storage.MaxKey(whole.End, r.End)}
+}
+
+func newRangeTree() *rangeTree {
+	return new(regiontree.Make[[]byte](bytes.Compare, func(a, b rangeState) bool { return a == b }))
+}
+
+// addRange retains the keys of r.
+func addRange(tree *rangeTree, r storage.ReadRange) {
+	tree.Update(r.Start, r.End, func(s rangeState) rangeState { return rangeState{max(s.mode, r.Mode), min(cmp.Or(s.ts, r.TS), r.TS)} })
+}
+
+func listRanges(tree *rangeTree) (list []storage.ReadRange) {
+	if tree != nil {
+		tree.EnumerateAll(func(start, end []byte, s rangeState) bool {
+			list = append(list, storage.ReadRange{Start: start, End: end, Mode: s.mode, TS: s.ts})
+			return true
+		})
+	}
+	return list
+}
+
+// normalize returns ranges in ascending order and without overlaps, in which the strongest mode holds. It may reorder its argument.
+func normalize(ranges []storage.ReadRange) []storage.ReadRange {
+	slices.SortFunc(ranges, func(a, b storage.ReadRange) int { return bytes.Compare(a.Start, b.Start) })
+	for i := 1; i < len(ranges); i++ {
+		if bytes.Compare(ranges[i-1].End, ranges[i].Start) > 0 {
+			tree := newRangeTree()
+			for _, r := range ranges {
+				addRange(tree, r)
+			}
+			return listRanges(tree)
+		}
+	}
+	return ranges
+}
+
+// outside appends the parts of r that lie in no protected range that ok accepts. The caller holds s.mu.
+func (s *rangeLocks) outside(list []storage.ReadRange, r storage.ReadRange, ok func(rangeState) bool) []storage.ReadRange {
+	if s.protected != nil {
+		s.protected.Enumerate(r.Start, r.End, func(start, end []byte, state rangeState) bool {
+			if ok(state) {
+				if bytes.Compare(r.Start, start) < 0 {
+					list = append(list, storage.ReadRange{Start: r.Start, End: start, Mode: r.Mode, TS: r.TS})
+				}
+				r.Start = end
+			}
+			return true
+		})
+	}
+	if bytes.Compare(r.Start, r.End) < 0 {
+		list = append(list, r)
+	}
+	return list
+}
+
+// HoldsSince reports whether the transaction has held the lock of a key since it has read that at ts. It then needs no range lock.
+func (t *Txn) HoldsSince(key []byte, ts uint64) bool {
+	return t.buf.protects(&read{KeyRange: KeyRange{Start: key}, point: true, ts: ts})
+}
+
+// unprotected returns normalized copies of the parts of locks that are not protected for a read at ts.
+func (s *rangeLocks) unprotected(locks []RangeLock, ts uint64) (ranges []storage.ReadRange) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	size := s.bytes
+	for _, l := range locks {
+		if invariants.Enabled && (len(l.End) == 0 || ts == 0) {
+			invariants.Failf("the range lock from key %x has no end or no timestamp", l.Start)
+		}
+		if size += rangeBytes(l.KeyRange); size > rangeBytesMax {
+			l.KeyRange = escalate(l.KeyRange)
+		}
+		r := storage.ReadRange{Start: bytes.Clone(l.Start), End: bytes.Clone(l.End), Mode: storage.RangeShared, TS: ts}
+		if l.Exclusive {
+			r.Mode = storage.RangeExclusive
+		}
+		ranges = s.outside(ranges, r, func(held rangeState) bool { return held.mode >= r.Mode && held.ts <= r.TS })
+	}
+	return normalize(ranges)
+}
+
+func isPoint(r KeyRange) bool {
+	return len(r.End) == len(r.Start)+1 && r.End[len(r.Start)] == 0 && bytes.HasPrefix(r.End, r.Start)
+}
+
+// protect has Commit check ranges.
+func (s *rangeLocks) protect(ranges []storage.ReadRange) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range ranges {
+		if s.protected == nil {
+			s.protected = newRangeTree()
+		}
+		addRange(s.protected, r)
+		s.bytes += rangeBytes(KeyRange{r.Start, r.End})
+	}
+}
+
+// ProtectRanges has Commit make sure that ranges could be locked, and have not changed since ts. It makes no request. This is
+// for an optimistic transaction that can be run again: Commit fails with *SerializationError instead of waiting long.
+func (t *Txn) ProtectRanges(locks []RangeLock, ts uint64) {
+	t.ranges.protect(t.ranges.unprotected(locks, ts))
+}
+
+// HasRanges reports whether Commit has ranges to check.
+func (t *Txn) HasRanges() bool {
+	t.ranges.mu.Lock()
+	defer t.ranges.mu.Unlock()
+	return t.ranges.protected != nil
+}
+
+// CheckRanges makes the check of Commit now.
+func (t *Txn) CheckRanges(ctx context.Context) error {
+	return t.ranges.check(ctx, t.ranges.toCheck(), t.ReadTS())
+}
+
+func (s *rangeLocks) toCheck() []storage.ReadRange {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return listRanges(s.protected)
+}
+
+// check returns *SerializationError unless the transaction can be serialized at ts as far as ranges are concerned. It waits only for a
+// moment, because the transaction may have prewritten.
+func (s *rangeLocks) check(ctx context.Context, ranges []storage.ReadRange, ts uint64) error {
+	if len(ranges) == 0 {
+		return nil
+	}
+	wait := holdingWaitMax
+	if s.t.impatient {
+		wait = ImpatientWait
+	}
+	call := s.newCall(storage.OpCheckRanges, wait)
+	call.ts = ts
+	err := call.all(ctx, s.t.c.newBackoff(s.t.c.opts.WriteBudget), ranges)
+	if changed, ok := errors.AsType[*WriteConflictError](err); ok {
+		return &SerializationError{Key: changed.Conflict.GetKey()}
+	}
+	if blocked, ok := errors.AsType[*LockTimeoutError](err); ok {
+		return &SerializationError{Key: blocked.Lock.GetKey()}
+	}
+	return err
+}
+
+// RangeLocker takes the range locks of one statement, which reads first and locks afterwards. If a range has changed in between, the
+// locks stay and the caller reads again. Its next attempt then meets no change.
+//
+// Such locks are provisional, because nothing depends on them yet. The statement avoids waiting while it holds any: the transaction
+// in its way may be about to change an index entry that they cover. It releases them, waits, and begins again. After backOffsMax
+// times it keeps them, so that it cannot starve.
+type RangeLocker struct {
+	t           *Txn
+	provisional []storage.ReadRange
+	backOffs    int
+	contended   bool // a range has changed between a read and its lock
+}
+
+const (
+	backOffsMax = 3
+	// briefWait is how long a statement waits with provisional locks. It is enough for a commit that is in progress.
+	briefWait = 20 * time.Millisecond
+)
+
+// RangeLocker returns the locker for a statement. It is not safe for concurrent use, and must be closed.
+func (t *Txn) RangeLocker() RangeLocker { return RangeLocker{t: t} }
+
+// Lock locks ranges until the transaction ends. It waits for all transactions that have locked or written keys in them. It returns
+// *WriteConflictError if one has changed since its read at ts, and otherwise fails like Txn.Lock.
+func (l *RangeLocker) Lock(ctx context.Context, locks []RangeLock, ts uint64, wait time.Duration) error {
+	ranges, earlier := l.t.ranges.unprotected(locks, ts), len(l.provisional) > 0
+	if err := l.acquire(ctx, ranges, wait); err != nil {
+		return err
+	}
+	if l.t.ranges.protect(ranges); !earlier {
+		l.provisional = nil
+	}
+	return nil
+}
+
+// Await waits and fails like Lock, but the ranges are free again after Close, and Commit does not check them.
+func (l *RangeLocker) Await(ctx context.Context, locks []RangeLock, ts uint64, wait time.Duration) error {
+	s := &l.t.ranges
+	ranges := s.unprotected(locks, ts)
+	if l.contended || len(ranges) == 0 {
+		return l.acquire(ctx, ranges, wait)
+	}
+	call := s.newCall(storage.OpCheckRanges, wait)
+	call.hidden = l.t.holdsNothing()
+	err := call.all(ctx, l.t.c.newBackoff(l.t.c.opts.WriteBudget), ranges)
+	_, l.contended = errors.AsType[*WriteConflictError](err)
+	return err
+}
+
+// acquire locks ranges region by region, in key order.
+func (l *RangeLocker) acquire(ctx context.Context, ranges []storage.ReadRange, wait time.Duration) (conflict error) {
+	if len(ranges) == 0 {
+		return nil
+	}
+	t := l.t
+	if t.ended { // nothing would release the locks
+		return ErrRolledBack
+	}
+	call, bo := t.ranges.newCall(storage.OpLockRanges, wait), t.c.newBackoff(t.c.opts.WriteBudget)
+	batches, err := t.c.cutRanges(ctx, bo, ranges)
+	for i := 0; err == nil && i < len(batches); i++ {
+		b, request := batches[i], call
+		request.hidden = t.holdsNothing()
+		if len(l.provisional) > 0 && l.backOffs < backOffsMax && wait > briefWait {
+			request.wait, request.until, request.hidden, request.brief = briefWait, t.c.opts.Now().Add(briefWait), true, true
+		}
+		l.provisional = append(l.provisional, b.ranges...)
+		switch err = request.batch(ctx, bo, b); {
+		case errors.As(err, new(*WriteConflictError)):
+			conflict, err = err, nil
+		case request.brief && errors.As(err, new(*LockTimeoutError)):
+			i, err = -1, l.backOff(ctx, bo, call, b)
+		}
+	}
+	return cmp.Or(err, conflict)
+}
+
+// backOff releases the provisional locks, and waits until those of a batch could be taken.
+func (l *RangeLocker) backOff(ctx context.Context, bo *Backoff, call rangeCall, b rangeBatch) error {
+	l.backOffs++
+	l.Close()
+	call.op, b.ranges = storage.OpCheckRanges, slices.Clone(b.ranges)
+	for i := range b.ranges {
+		b.ranges[i].TS = 0
+	}
+	return call.batch(ctx, bo, b)
+}
+
+// Close releases the provisional locks.
+func (l *RangeLocker) Close() {
+	if len(l.provisional) == 0 {
+		return
+	}
+	s := &l.t.ranges
+	var unused []storage.ReadRange
+	s.mu.Lock()
+	for _, r := range normalize(l.provisional) {
+		r.Mode = storage.RangeSearch
+		unused = s.outside(unused, r, func(rangeState) bool { return true })
+	}
+	stores := slices.Clone(s.stores)
+	s.mu.Unlock()
+	l.provisional = nil
+	for part := range slices.Chunk(unused, lockKeysMax) {
+		s.tell(l.t.c.ctx, stores, storage.OpUnlockRanges, part)
+	}
+}
+
+// holdsNothing reports whether no other transaction can be waiting for this one.
+func (t *Txn) holdsNothing() bool {
+	return !t.pess.locks() && (t.guard == nil || !t.guard.locks()) && !t.ranges.requested.Load() && !t.Flushed()
+}

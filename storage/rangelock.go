@@ -1,0 +1,101 @@
+package storage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+)
+
+// RangeMode is a set of modes in which a transaction locks a key range. docs/internals/range-locks.md has the design.
+type RangeMode uint8
+
+// The modes. An exclusive lock on a key counts as a RangeIntent on it, and a shared one as RangeShared.
+const (
+	// RangeIntent announces writes in the range. Intents are compatible with each other.
+	RangeIntent RangeMode = 1 << iota
+	// RangeShared keeps other transactions from changing the range.
+	RangeShared
+	// RangeExclusive also keeps them from locking it.
+	RangeExclusive
+
+	// RangeSearch has the modes that protect a read.
+	RangeSearch = RangeShared | RangeExclusive
+	rangeModes  = RangeIntent | RangeSearch
+)
+
+// Conflicts returns the modes that another transaction must not hold beside m.
+func (m RangeMode) Conflicts() (modes RangeMode) {
+	if m&RangeIntent != 0 {
+		modes |= RangeSearch
+	}
+	if m&RangeShared != 0 {
+		modes |= RangeIntent | RangeExclusive
+	}
+	if m&RangeExclusive != 0 {
+		modes |= rangeModes
+	}
+	return modes
+}
+
+// These mutations extend KvPessimisticLock for range locks. Stores that do not know them refuse the request. All mutations of a
+// request have the same operation, and ascending, disjoint and bounded ranges within its region; see RangeMutations.
+//
+// A request waits like one for keys, and returns the locks in its way if it times out. A range lock among these has the type
+// OpLockRanges. It has no primary key: the store removes it when its lock_ttl, which counts from the request, has passed.
+const (
+	// OpLockRanges locks all ranges or none. If one has changed since its timestamp, the locks stay and a conflict is returned.
+	OpLockRanges kvrpcpb.Op = 1100 + iota
+	// OpCheckRanges is OpLockRanges without keeping the locks. Later commits in the ranges are above for_update_ts.
+	OpCheckRanges
+	// OpUnlockRanges removes the given modes from the transaction's locks.
+	OpUnlockRanges
+	// OpRenewRanges extends the life of all range locks that the transaction has in the store, and OpReleaseRanges removes them for
+	// good. Both ignore the region and the ranges.
+	OpRenewRanges
+	OpReleaseRanges
+)
+
+// IsRangeOp reports whether op is an operation on range locks.
+func IsRangeOp(op kvrpcpb.Op) bool { return op >= OpLockRanges && op <= OpReleaseRanges }
+
+// rangeHeaderLen is the length of the mode and the timestamp, which precede the end of a range in a mutation's value.
+const rangeHeaderLen = 1 + 8
+
+// RangeMutations encodes an operation on ranges. The key of a mutation is the start of its range.
+func RangeMutations(op kvrpcpb.Op, ranges []ReadRange) []*kvrpcpb.Mutation {
+	size := 0
+	for _, r := range ranges {
+		size += rangeHeaderLen + len(r.End)
+	}
+	all, list, values := make([]kvrpcpb.Mutation, len(ranges)), make([]*kvrpcpb.Mutation, len(ranges)), make([]byte, 0, size)
+	for i, r := range ranges {
+		from := len(values)
+		values = append(binary.BigEndian.AppendUint64(append(values, byte(r.Mode)), r.TS), r.End...)
+		all[i] = kvrpcpb.Mutation{Op: op, Key: r.Start, Value: values[from:len(values):len(values)]}
+		list[i] = &all[i]
+	}
+	return list
+}
+
+// ErrMalformedRanges is the error of ParseRanges.
+var ErrMalformedRanges = errors.New("range locks: want one operation on ascending, disjoint and bounded ranges with valid modes")
+
+// ParseRanges is the inverse of RangeMutations. The ranges alias the mutations.
+func ParseRanges(mutations []*kvrpcpb.Mutation) ([]ReadRange, error) {
+	ranges := make([]ReadRange, len(mutations))
+	for i, mu := range mutations {
+		val := mu.GetValue()
+		if len(val) < rangeHeaderLen || !IsRangeOp(mu.Op) || mu.Op != mutations[0].Op {
+			return nil, ErrMalformedRanges
+		}
+		r := ReadRange{Start: mu.Key, End: val[rangeHeaderLen:], Mode: RangeMode(val[0]), TS: binary.BigEndian.Uint64(val[1:])}
+		if r.Mode == 0 || r.Mode > rangeModes || bytes.Compare(r.Start, r.End) >= 0 ||
+			i > 0 && bytes.Compare(ranges[i-1].End, r.Start) > 0 {
+			return nil, ErrMalformedRanges
+		}
+		ranges[i] = r
+	}
+	return ranges, nil
+}

@@ -1,0 +1,407 @@
+package txn
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/RaduBerinde/axisds/regiontree"
+	"github.com/pingcap/kvproto/pkg/metapb"
+
+	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/internal/invariants"
+	"github.com/scree-db/scree/storage"
+)
+
+// rangeTable holds the range locks of a store and the requests that wait for them. It is safe for concurrent use.
+//
+// Range locks are never replicated. They belong to one leadership of their region, follow it through a split, and are lost when it
+// ends, when the region merges, and when their time to live has passed. A full table grants locks without keeping them. All that
+// is safe, because a transaction checks its ranges at commit, and only skips those that the table has held throughout.
+//
+// Invariants:
+//   - No transaction holds a lock on a key or range that conflicts with a shared or exclusive range lock of another one.
+//   - If a locked range has a cleanTS, no other transaction has committed a change in it above that timestamp.
+type rangeTable struct {
+	// These let commands see without the mutex that there is nothing to look at.
+	holders atomic.Int64 // of all regions
+	readers atomic.Int64 // holders with a mode of storage.RangeSearch
+	waiting atomic.Int64 // len(waiters)
+
+	now      func() time.Time
+	bytesMax int64
+
+	mu      sync.Mutex
+	bytes   int64
+	regions map[uint64]*regionRanges
+	byTxn   map[uint64][]*rangeHolder
+	waiters []*rangeWaiter // in the order of their arrival
+	// released is a ring of the last transactions that have released their locks. A request that arrives late gets none.
+	released     [256]uint64
+	releasedNext int
+}
+
+// regionRanges are the range locks of one leadership of a region.
+type regionRanges struct {
+	id, term, version uint64
+	holders           []*rangeHolder
+}
+
+// rangeHolder has the locks of one transaction in one region.
+type rangeHolder struct {
+	region  *regionRanges
+	txn     uint64
+	modes   storage.RangeMode // at least those in tree
+	expires time.Time
+	bytes   int64
+	tree    regiontree.T[[]byte, rangeState] // by user key
+}
+
+type rangeState struct {
+	mode    storage.RangeMode
+	cleanTS uint64 // 0: not known
+}
+
+// rangeLockFixed is the memory of a range lock beside its keys.
+const rangeLockFixed = 128
+
+func newRangeTable(bytesMax int64, now func() time.Time) *rangeTable {
+	return &rangeTable{now: now, bytesMax: bytesMax, regions: make(map[uint64]*regionRanges), byTxn: make(map[uint64][]*rangeHolder)}
+}
+
+// of returns the unexpired locks of a leadership, or nil. stale means that the table knows of a later one.
+func (t *rangeTable) of(at leadership) (r *regionRanges, stale bool) {
+	if r = t.regions[at.region]; r == nil {
+		return nil, false
+	}
+	switch order := cmp.Or(cmp.Compare(at.term, r.term), cmp.Compare(at.version, r.version)); {
+	case order < 0:
+		return nil, true
+	case order > 0:
+		t.dropRegion(r)
+	default:
+		t.dropExpired(r)
+	}
+	return t.regions[at.region], false
+}
+
+func (r *regionRanges) holder(txn uint64) *rangeHolder {
+	for _, h := range r.all() {
+		if h.txn == txn {
+			return h
+		}
+	}
+	return nil
+}
+
+// all returns the holders. r may be nil.
+func (r *regionRanges) all() []*rangeHolder {
+	if r == nil {
+		return nil
+	}
+	return r.holders
+}
+
+// enter returns the holder of a transaction, and creates it if necessary. The region must not have another leadership.
+func (t *rangeTable) enter(at leadership, txn uint64) *rangeHolder {
+	r := t.regions[at.region]
+	if r == nil {
+		r = &regionRanges{id: at.region, term: at.term, version: at.version}
+		t.regions[at.region] = r
+	}
+	h := r.holder(txn)
+	if h == nil {
+		h = &rangeHolder{region: r, txn: txn, tree: regiontree.Make[[]byte](bytes.Compare, func(a, b rangeState) bool { return a == b })}
+		r.holders, t.byTxn[txn] = append(r.holders, h), append(t.byTxn[txn], h)
+		t.holders.Add(1)
+	}
+	return h
+}
+
+// add locks a range whose keys the holder may retain.
+func (t *rangeTable) add(h *rangeHolder, start, end []byte, s rangeState) {
+	if h.modes&storage.RangeSearch == 0 && s.mode&storage.RangeSearch != 0 {
+		t.readers.Add(1)
+	}
+	size := int64(len(start) + len(end) + rangeLockFixed)
+	h.modes, h.bytes, t.bytes = h.modes|s.mode, h.bytes+size, t.bytes+size
+	h.tree.Update(start, end, func(old rangeState) rangeState { return rangeState{old.mode | s.mode, cmp.Or(old.cleanTS, s.cleanTS)} })
+}
+
+func (t *rangeTable) drop(h *rangeHolder) {
+	is := func(other *rangeHolder) bool { return other == h }
+	if h.region.holders = slices.DeleteFunc(h.region.holders, is); len(h.region.holders) == 0 {
+		delete(t.regions, h.region.id)
+	}
+	if t.byTxn[h.txn] = slices.DeleteFunc(t.byTxn[h.txn], is); len(t.byTxn[h.txn]) == 0 {
+		delete(t.byTxn, h.txn)
+	}
+	if h.modes&storage.RangeSearch != 0 {
+		t.readers.Add(-1)
+	}
+	t.holders.Add(-1)
+	if t.bytes -= h.bytes; invariants.Enabled && len(t.regions) == 0 && (t.bytes != 0 || t.readers.Load() != 0) {
+		invariants.Failf("an empty table of range locks counts %d bytes and %d readers", t.bytes, t.readers.Load())
+	}
+	t.wakeBehind(h.txn)
+}
+
+func (t *rangeTable) dropRegion(r *regionRanges) {
+	for len(r.holders) > 0 {
+		t.drop(r.holders[0])
+	}
+}
+
+func (t *rangeTable) dropExpired(r *regionRanges) {
+	now := t.now()
+	for i := len(r.holders) - 1; i >= 0; i-- {
+		if h := r.holders[i]; now.After(h.expires) {
+			t.drop(h)
+		}
+	}
+}
+
+// overlap returns the first key of r that the holder has in one of modes.
+func (h *rangeHolder) overlap(r storage.ReadRange, modes storage.RangeMode) (key []byte, found bool) {
+	if h.modes&modes != 0 {
+		h.tree.Enumerate(r.Start, r.End, func(start, _ []byte, s rangeState) bool {
+			key, found = start, s.mode&modes != 0
+			return !found
+		})
+	}
+	return key, found
+}
+
+// covers reports whether ok accepts the state of each key of r. h may be nil.
+func (h *rangeHolder) covers(r storage.ReadRange, ok func(rangeState) bool) bool {
+	next := r.Start
+	if h != nil {
+		h.tree.Enumerate(r.Start, r.End, func(start, end []byte, s rangeState) bool {
+			more := bytes.Equal(start, next) && ok(s)
+			if more {
+				next = end
+			}
+			return more
+		})
+	}
+	return bytes.Equal(next, r.End)
+}
+
+// has reports whether the holder's locks imply the mode of r.
+func (h *rangeHolder) has(r storage.ReadRange) bool {
+	return h.covers(r, func(s rangeState) bool { return r.Mode.Conflicts()&^s.mode.Conflicts() == 0 })
+}
+
+// unprotected returns the ranges that the transaction does not hold with a cleanTS that covers their timestamp.
+func (t *rangeTable) unprotected(at leadership, txn uint64, ranges []storage.ReadRange) []storage.ReadRange {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	region, _ := t.of(at)
+	h := region.holder(txn)
+	if h == nil {
+		return ranges
+	}
+	return slices.DeleteFunc(slices.Clone(ranges), func(r storage.ReadRange) bool {
+		return h.has(r) && (r.TS == 0 || h.covers(r, func(s rangeState) bool { return s.cleanTS != 0 && s.cleanTS <= r.TS }))
+	})
+}
+
+// blockers returns the other transactions whose range locks conflict with ranges, each with a key.
+func (r *regionRanges) blockers(txn uint64, ranges []storage.ReadRange) (list []blocker) {
+	for _, h := range r.all() {
+		for i := 0; i < len(ranges) && h.txn != txn; i++ {
+			if key, found := h.overlap(ranges[i], ranges[i].Mode.Conflicts()); found {
+				list = append(list, blocker{txn: h.txn, key: key})
+				break
+			}
+		}
+	}
+	return list
+}
+
+// keyBlocker returns a transaction that has a conflicting range lock on a key, or 0. If queues is set, so that the request for the
+// key must not overtake others, it may also be one that waits for such a lock.
+func (t *rangeTable) keyBlocker(at leadership, txn uint64, key []byte, mode storage.RangeMode, queues bool) (other uint64, err error) {
+	if t.readers.Load() == 0 && t.waiting.Load() == 0 {
+		return 0, nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	region, stale := t.of(at)
+	if stale {
+		return 0, staleCommand(at.region)
+	}
+	if region == nil && len(t.waiters) == 0 {
+		return 0, nil
+	}
+	point := []storage.ReadRange{{Start: key, End: append(slices.Clip(key), 0), Mode: mode}}
+	for _, h := range region.all() { // an intent does not keep others from locking the key first
+		if _, found := h.overlap(point[0], mode.Conflicts()&storage.RangeSearch); found && h.txn != txn {
+			return h.txn, nil
+		}
+	}
+	if queues && t.bytes < t.bytesMax {
+		if w := t.ahead(region, &rangeWaiter{region: at.region, txn: txn, ranges: point}, 0); w != nil {
+			return w.txn, nil
+		}
+	}
+	return 0, nil
+}
+
+// grant locks ranges unless a range lock is in the way. The caller has made sure that no lock on a key is. It returns the holder,
+// or nil if the locks are not kept.
+func (t *rangeTable) grant(
+	at leadership, txn uint64, ranges []storage.ReadRange, ttl time.Duration,
+) (h *rangeHolder, blockers []blocker, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	region, stale := t.of(at)
+	if stale {
+		return nil, nil, staleCommand(at.region)
+	}
+	if blockers = region.blockers(txn, ranges); len(blockers) > 0 || t.bytes >= t.bytesMax || slices.Contains(t.released[:], txn) {
+		return nil, blockers, nil
+	}
+	h = t.enter(at, txn)
+	h.expires = t.now().Add(ttl)
+	for _, r := range ranges {
+		t.add(h, bytes.Clone(r.Start), bytes.Clone(r.End), rangeState{mode: r.Mode})
+	}
+	return h, nil, nil
+}
+
+// markClean records that ranges, which grant has given to h, had no change above their timestamps then.
+func (t *rangeTable) markClean(h *rangeHolder, ranges []storage.ReadRange) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range ranges {
+		h.tree.Update(bytes.Clone(r.Start), bytes.Clone(r.End), func(s rangeState) rangeState {
+			if s.mode&storage.RangeSearch != 0 && r.TS != 0 {
+				s.cleanTS = min(cmp.Or(s.cleanTS, r.TS), r.TS)
+			}
+			return s
+		})
+	}
+}
+
+// unlock removes the modes of ranges from a transaction's locks.
+func (t *rangeTable) unlock(txn uint64, ranges []storage.ReadRange) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, h := range slices.Clone(t.byTxn[txn]) {
+		for _, r := range ranges {
+			if _, found := h.overlap(r, r.Mode); found {
+				h.tree.Update(bytes.Clone(r.Start), bytes.Clone(r.End), func(s rangeState) rangeState { return s.without(r.Mode) })
+			}
+		}
+		if h.tree.IsEmpty() {
+			t.drop(h)
+		}
+	}
+	t.wakeBehind(txn)
+}
+
+func (s rangeState) without(modes storage.RangeMode) rangeState {
+	if s.mode &^= modes; s.mode&storage.RangeSearch == 0 {
+		s.cleanTS = 0
+	}
+	return s
+}
+
+// has reports whether a transaction has range locks in the store.
+func (t *rangeTable) has(txn uint64) bool {
+	if t.holders.Load() == 0 {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.byTxn[txn]) > 0
+}
+
+// release removes all locks of a transaction. If final is set, it gets no further ones.
+func (t *rangeTable) release(txn uint64, final bool) {
+	if !final && t.holders.Load() == 0 {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if final {
+		t.released[t.releasedNext], t.releasedNext = txn, (t.releasedNext+1)%len(t.released)
+	}
+	for len(t.byTxn[txn]) > 0 {
+		t.drop(t.byTxn[txn][0])
+	}
+}
+
+func (t *rangeTable) renew(txn uint64, ttl time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, h := range t.byTxn[txn] {
+		h.expires = t.now().Add(ttl)
+	}
+}
+
+// split is Manager.Split.
+func (t *rangeTable) split(id, term uint64, regions []*metapb.Region, firstTerm uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	parent := t.regions[id]
+	if parent == nil {
+		return
+	}
+	holders := slices.Clone(parent.holders)
+	t.dropRegion(parent)
+	for _, r := range regions {
+		at := leadership{region: r.GetId(), term: firstTerm, version: r.GetRegionEpoch().GetVersion()}
+		if r.GetId() == id {
+			at.term = term
+		}
+		if parent.term != term || parent.version+uint64(len(regions)-1) != at.version || t.regions[at.region] != nil {
+			continue // the locks are of other bounds, or of another leadership
+		}
+		for _, old := range holders {
+			t.inherit(at, old, memcmp.Ceil(r.GetStartKey()), memcmp.Ceil(r.GetEndKey()))
+		}
+	}
+}
+
+// inherit gives a region the locks of old in [lower, upper). An empty upper is no bound.
+func (t *rangeTable) inherit(at leadership, old *rangeHolder, lower, upper []byte) {
+	old.tree.EnumerateAll(func(start, end []byte, s rangeState) bool {
+		if start = storage.MaxKey(start, lower); len(upper) > 0 {
+			end = storage.MinKey(end, upper)
+		}
+		if bytes.Compare(start, end) < 0 {
+			h := t.enter(at, old.txn)
+			h.expires = old.expires
+			t.add(h, start, end, s)
+		}
+		return true
+	})
+}
+
+// forget drops the locks of a region whose keys are about to change without regard to them.
+func (t *rangeTable) forget(region uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if r := t.regions[region]; r != nil {
+		t.dropRegion(r)
+	}
+}
+
+// retain is Manager.Retain. It also drops what has expired.
+func (t *rangeTable) retain(here func(regionID uint64) (term uint64, ok bool)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.dropAbandoned()
+	for id, r := range t.regions {
+		if term, ok := here(id); !ok || term > r.term {
+			t.dropRegion(r)
+		} else {
+			t.dropExpired(r)
+		}
+	}
+}
