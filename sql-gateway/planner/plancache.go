@@ -44,6 +44,7 @@ type planSettings struct {
 	db         string
 	keepsLocks bool
 	locksReads bool
+	rangeLocks bool
 	stored     bool
 	markers    int
 	expr       expr.Settings
@@ -53,6 +54,7 @@ type planSettings struct {
 
 func settingsOf(ctx *bind.Context) planSettings {
 	s := planSettings{db: ctx.DB, keepsLocks: ctx.KeepsLocks, locksReads: ctx.LocksReads, stored: ctx.Stored, markers: len(ctx.Params)}
+	s.rangeLocks = ctx.RangeLocks
 	if ctx.Views != nil {
 		s.views = ctx.Views.Generation()
 	}

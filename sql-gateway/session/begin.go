@@ -28,6 +28,11 @@ func (e *execution) begin() error {
 	case effect.DefinesSchema:
 		return txn.CheckSnapshot()
 	}
+	if e.effect == effect.ReadsRows && txn.AwaitsIntents() && !e.changesOrLocks() {
+		if err := e.lockIntents(); err != nil {
+			return err
+		}
+	}
 	if txn.AwaitsFirstQuery() { // the search of the syntax tree is needless otherwise
 		e.reads.Intent = e.intentOfSyntax()
 	}

@@ -57,7 +57,9 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 		c.env.Room = &c.room
 	}
 	if p != nil {
-		c.rows = p.Plan
+		if c.rows = p.Plan; p.Plan != nil {
+			e.targets = p.Tables
+		}
 		if len(p.Functions) > 0 {
 			c.env.FunctionReads = e.functionReads
 		}
@@ -146,21 +148,31 @@ func (c *change) run() (res *dml.Result, err error) {
 		if len(stmt.ColumnAssignments) > 0 && c.functionsUseTables() {
 			c.env.RowByRow, c.env.Flush, c.env.Settle = true, nil, nil
 		}
-		return c.load(stmt)
+		if res, err = c.load(stmt); err == nil && c.txn.DeclaresWrites() {
+			err = c.declareLoaded()
+		}
+		return res, err
+	}
+	var reads *exec.Query
+	if _, insert := c.node.(*ast.InsertStmt); c.rows != nil && (!insert || c.rows.Locks) {
+		reads = c.rows.Query
 	}
 	if c.txn.LockKind(transaction.Change) == transaction.LockAtCommit {
 		if err := c.readSpeculatively(); err != nil {
 			return res, err
 		}
-		return c.write()
+		if !c.s.txn.UsesRangeLocks() || c.fillsNewTable { // the latter is not run again, and nobody sees it before it ends
+			return c.write()
+		}
+		err = c.lockRows(transaction.Change, record.ExclusiveLock(c.s.vars), reads, func() (none record.Keys, err error) {
+			res, err = c.write()
+			return none, err
+		})
+		return res, err
 	}
 	// New rows with hidden row IDs need no locks, because no other transaction can have those IDs. An INSERT into a table without
 	// unique keys therefore makes no request, unless the transaction still needs its primary lock.
 	filter := dml.LockFilter{Tables: c.execution, SkipHiddenIDs: c.env.Txn.HoldsLocks() && c.InsertsOnly()}
-	var reads *exec.Query
-	if _, insert := c.node.(*ast.InsertStmt); c.rows != nil && (!insert || c.rows.Locks) {
-		reads = c.rows.Query
-	}
 	err = c.lockRows(transaction.Change, record.ExclusiveLock(c.s.vars), reads, func() (_ record.Keys, err error) {
 		txn := c.env.Txn
 		c.toLock, c.env.Found = record.KeysIn(c.keyRoom[:]), &c.toLock
@@ -171,6 +183,8 @@ func (c *change) run() (res *dml.Result, err error) {
 			for _, key := range written {
 				if filter.NeedsLock(key) {
 					c.toLock.Add(txn, key)
+				} else if c.txn.DeclaresWrites() {
+					txn.DeclareWrite(key)
 				}
 			}
 			return c.ctx.Err()
@@ -181,6 +195,9 @@ func (c *change) run() (res *dml.Result, err error) {
 }
 
 func (c *change) write() (_ *dml.Result, err error) {
+	if constraints := c.locking.Search.Constraints(); constraints != nil {
+		c.env.Constraints, c.env.Guard = constraints, nil
+	}
 	if c.returns != nil {
 		if err := c.returning.Close(); err != nil { // the rows of a run that met a lock conflict
 			return nil, err

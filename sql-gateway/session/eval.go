@@ -67,7 +67,8 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 		Fields: &ast.FieldList{Fields: []*ast.SelectField{{Expr: node}}},
 	}
 	txn := e.s.txn.Current()
-	latest, err := e.s.txn.BeginSubquery(e.ctx, &e.reads.Access, e.subqueryIntent())
+	intent := e.subqueryIntent()
+	latest, err := e.s.txn.BeginSubquery(e.ctx, &e.reads.Access, intent)
 	if latest {
 		defer txn.EndStatement()
 	}
@@ -80,8 +81,12 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 	if err != nil {
 		return userVar{}, err
 	}
-	res, err := e.runQuery(p)
-	if p.locks() {
+	run := e.runQuery
+	if e.locksSubquery = intent == transaction.Latest && c.RangeLocks && len(e.uses) > 0; e.locksSubquery {
+		run = e.lockingRead
+	}
+	res, err := run(p)
+	if p.locks() || e.locksSubquery {
 		e.txn.EndStatement() // all rows have been read
 	}
 	if err != nil {

@@ -76,6 +76,9 @@ type execution struct {
 	// the statement.
 	txn    *transaction.Transaction
 	undoTo int
+	// locking is the statement while it locks rows, and targets are the tables of its UPDATE or DELETE.
+	locking transaction.Statement
+	targets []bind.DMLTable
 	// beforeNested is the transaction's state before the statement first ran a trigger or function. Queries have it, too.
 	beforeNested transaction.Mark
 	// reach caches the result of footprint.
@@ -97,6 +100,8 @@ type execution struct {
 	fillsNewTable bool
 	// insertsOnly is set once InsertsOnly has returned true.
 	insertsOnly bool
+	// locksSubquery is set once a subquery of SET or DO locks what it reads.
+	locksSubquery bool
 	// hasAsOf is set if the query has an AS OF clause.
 	hasAsOf bool
 	// rerunnable caches the result of isRerunnable.
@@ -196,6 +201,9 @@ func (e *execution) initPlanContext(c *bind.Context) {
 		KeepsLocks: e.effect == effect.WritesRows || e.s.txn.MultiStatement(), LocksReads: e.s.txn.LocksReads(),
 		AsOf: e.s.txn.Historical(), Records: &e.reads, Keys: &e.reads, Shows: e.s.showsColumn, Views: statementViews{e},
 		Params: in.values, ParamTypes: in.types, ParamsAreVariables: e.inProgram,
+	}
+	if c.RangeLocks = e.s.txn.UsesRangeLocks() && !e.hasAsOf; c.RangeLocks {
+		c.KeepsLocks = true // a locking read by itself waits too
 	}
 	if e.s.temporary.Exist() || e.unlisted != nil {
 		c.InView, c.IsPrivate = e.inView, e.isPrivate

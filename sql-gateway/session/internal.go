@@ -33,7 +33,7 @@ func (g *Gateway) NewReplica() *Internal {
 	txns := *g.Transactions
 	txns.ReadOnly = func() bool { return false }
 	i := g.newInternal(&txns)
-	i.s.replicates, i.s.quiet = true, true
+	i.s.replicates, i.s.quiet, i.s.txn.NoRangeLocks = true, true, true
 	return i
 }
 

@@ -34,8 +34,9 @@ func (r readSession) Lock(l *exec.RowLock, rows executor.Operator) (executor.Ope
 	txn := r.e.s.txn.Current().Txn // r.e may be the execution of an isolated view, which opens none
 	env := &dml.Env{Plan: r.e.planContext(), Runtime: &r.e.reads, Txn: txn, SharesLocks: locks.Shared}
 	return dml.LockRows(env, l, rows, func(ctx context.Context, keys record.Keys) error {
-		if keys.Empty() {
-			return nil
+		if err := r.Search().LockRanges(ctx); err != nil || keys.Empty() {
+			keys.Clear()
+			return err
 		}
 		r.e.SetWaiting(true)
 		defer r.e.SetWaiting(false)
@@ -59,7 +60,11 @@ func (c *change) GuardKeys(ctx context.Context, keys [][]byte) (exist map[string
 // lockRows runs a statement that locks rows, see transaction.Statement. q, which may be nil, is the query that reads them.
 func (e *execution) lockRows(intent transaction.Intent, lock record.Lock, q *exec.Query, try func() (record.Keys, error)) error {
 	e.savedWarnings = e.warnings
-	st := transaction.Statement{Txn: e.txn, Access: e.reads.Access, Lock: lock, UndoTo: e.undoTo, Inner: e.s.txn.Inner(), Session: e}
+	st := &e.locking
+	*st = transaction.Statement{
+		Txn: e.txn, Access: e.reads.Access, Lock: lock, UndoTo: e.undoTo, Inner: e.s.txn.Inner(), Rerunnable: e.rerunnable,
+		Sources: e.sources(intent), Session: e,
+	}
 	if st.Intent = intent; q != nil {
 		if st.Query = q; q.SkipsLocked {
 			st.Intent = transaction.SkipLocked

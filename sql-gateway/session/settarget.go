@@ -57,6 +57,9 @@ func (t setTarget) Apply(name, val string) error {
 	if err := binlog.CheckSetting(s.gw.Changes, name, val); err != nil {
 		return err
 	}
+	if err := transaction.CheckSetting(e.ctx, s.gw.Client, name, val); err != nil {
+		return err
+	}
 	if err := s.checkTextVariable(name, val); err != nil {
 		return err
 	}

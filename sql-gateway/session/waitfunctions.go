@@ -20,6 +20,9 @@ func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error
 	f.e.admission.markIrreversible()
 	f.e.admission.setPaused(true)
 	defer f.e.admission.setPaused(false)
+	if err := s.txn.LockIntents(ctx); err != nil { // the next holder expects to wait for the transaction's rows
+		return datum.Datum{}, err
+	}
 	if name == "release_all_locks" {
 		return datum.NewInt64(int64(s.gw.UserLocks.ReleaseAll(s.id))), nil
 	}

@@ -1,6 +1,7 @@
 package sqlserver
 
 import (
+	"context"
 	"maps"
 	"net"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -54,7 +56,10 @@ const codeNoSecureTransport = 3160
 
 // checkGlobal rejects values of global variables that this server cannot support. For example, require_secure_transport without TLS
 // would lock out all clients.
-func (s *Server) checkGlobal(name, val string) error {
+func (s *Server) checkGlobal(ctx context.Context, name, val string) error {
+	if err := transaction.CheckSetting(ctx, s.gw.Client, name, val); err != nil {
+		return err
+	}
 	if name == "require_secure_transport" && val == "ON" && s.cfg.TLS == nil {
 		return sqlerr.Errorf(codeNoSecureTransport,
 			"No secure transports (SSL or Shared Memory) are configured, unable to set --require_secure_transport=ON.")

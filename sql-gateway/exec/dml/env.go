@@ -16,6 +16,7 @@
 package dml
 
 import (
+	"bytes"
 	"context"
 	"time"
 
@@ -64,6 +65,9 @@ type Env struct {
 	MayBulk func() bool
 	// Guard protects the parents that rows are about to refer to. nil: nobody changes them, or COMMIT finds out.
 	Guard Guard
+	// Constraints, when not nil, protects the reads of unique and foreign key checks. It takes the place of Guard and of the references
+	// that COMMIT checks.
+	Constraints ConstraintReads
 	// ForeignKeyChecks is foreign_key_checks: writes obey foreign keys.
 	ForeignKeyChecks bool
 	// Usage, when not nil, is told of reads that do not go through Runtime.
@@ -108,6 +112,26 @@ type Guard interface {
 	// GuardKeys keeps others from changing keys until the transaction ends, and tells which of them exist. It waits for
 	// transactions that change them.
 	GuardKeys(ctx context.Context, keys [][]byte) (exist map[string]bool, err error)
+}
+
+// ConstraintReads keeps other transactions from changing what a constraint check has read, or has the statement retried.
+type ConstraintReads interface {
+	AddRow(key []byte)
+	AddRanges(ctx context.Context, ranges ...kvclient.KeyRange) error
+}
+
+// readRow and readPrefix pass the reads of a check to Constraints.
+func (env *Env) readRow(key []byte) {
+	if env.Constraints != nil {
+		env.Constraints.AddRow(bytes.Clone(key))
+	}
+}
+
+func (env *Env) readPrefix(ctx context.Context, prefix []byte) error {
+	if env.Constraints == nil {
+		return nil
+	}
+	return env.Constraints.AddRanges(ctx, kvclient.PrefixRange(bytes.Clone(prefix)))
 }
 
 // RelatedTables resolves the tables that a statement uses only through foreign keys.

@@ -25,7 +25,8 @@ import (
 // Parent rows are guarded until the transaction ends (Env.Guard). A guard acts as a shared lock: other transactions can reference
 // the parent too, but one that updates or deletes it waits. Likewise, writing a child waits for a transaction that is changing its
 // parent. COMMIT checks the references again, because guards can be lost when a store fails, and explicit optimistic transactions
-// take none. See kvclient.Reference.
+// take none. See kvclient.Reference. With range locks, Env.Constraints replaces both: a child shares the lock of its parent, and the
+// removal of a parent locks the range of its children.
 type foreignKeys struct {
 	tg       *target
 	c        *cascade
@@ -200,7 +201,7 @@ func (k *foreignKeys) findParent(ctx context.Context, ref *reference, r []datum.
 	if err != nil || !found {
 		return false, err
 	}
-	if val, _ := k.c.env.Txn.Written(parent); val != nil && ref.unique {
+	if val, _ := k.c.env.Txn.Written(parent); val != nil && ref.unique || k.c.env.Constraints != nil {
 		return true, nil // no other transaction can remove it
 	}
 	own, err := k.tg.keyPrefix(ref.index, ref.from, r, ref.from)

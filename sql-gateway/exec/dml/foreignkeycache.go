@@ -88,6 +88,9 @@ func (v *readCache) prefetch(ctx context.Context, keys [][]byte) error {
 func (v *readCache) guard(ctx context.Context, key []byte) (found bool, err error) {
 	if v.env.Guard == nil {
 		val, err := v.get(ctx, key)
+		if _, written := v.env.Txn.Written(key); !written {
+			v.env.readRow(key)
+		}
 		return val != nil, err
 	}
 	if val, written := v.env.Txn.Written(key); written {

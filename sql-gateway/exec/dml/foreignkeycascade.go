@@ -90,7 +90,7 @@ func (k *foreignKeys) applyToChildren(ctx context.Context, index int, old, updat
 		}
 		prefix, err := ref.prefix(was)
 		if err == nil {
-			err = k.checkRemovalAtCommit(ref, was, prefix)
+			err = k.protectRemoval(ctx, ref, was, prefix)
 		}
 		if err != nil {
 			return err
@@ -146,8 +146,11 @@ func (c *cascade) inImplicitKeyOrder(ctx context.Context, ref *reference, pairs 
 	}), nil
 }
 
-// checkRemovalAtCommit makes COMMIT fail if another transaction has added a child to the parent that is being removed.
-func (k *foreignKeys) checkRemovalAtCommit(ref *reference, was []datum.Datum, child []byte) error {
+// protectRemoval keeps other transactions from adding a child to the parent that is being removed, or makes COMMIT fail if one has.
+func (k *foreignKeys) protectRemoval(ctx context.Context, ref *reference, was []datum.Datum, child []byte) error {
+	if k.c.env.Constraints != nil {
+		return k.c.env.readPrefix(ctx, child)
+	}
 	own, err := k.tg.keyPrefix(ref.index, ref.from, was, ref.from)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -27,6 +28,7 @@ func (k *foreignKeys) checkNew(ctx context.Context, index int, e *EncodedRow, ca
 			return err
 		}
 		if taken != nil {
+			k.c.env.readRow(x.Key)
 			return k.duplicate(index, e, cause)
 		}
 	}
@@ -93,6 +95,7 @@ func (tg *target) violationBefore(ctx context.Context, old, now *EncodedRow, ind
 // reportDuplicate reports an update that would cause a duplicate key. A foreign key violation that InnoDB would detect first takes
 // precedence.
 func (tg *target) reportDuplicate(ctx context.Context, old, now *EncodedRow, hit *conflict) error {
+	tg.env.readRow(hit.taken)
 	refused, err := tg.violationBefore(ctx, old, now, hit.index)
 	if refused == nil && err == nil {
 		refused = tg.duplicate(hit.index, now.row)
@@ -134,7 +137,7 @@ func (c *cascade) savepoint() (undo func()) {
 func (c *cascade) guardOne(ctx context.Context, ref *reference, prefix []byte) (found bool, err error) {
 	pairs, err := c.cache.scan(ctx, prefix)
 	if err != nil || c.env.Guard == nil {
-		return len(pairs) > 0, err
+		return len(pairs) > 0, cmp.Or(err, c.env.readPrefix(ctx, prefix))
 	}
 	for _, p := range pairs {
 		handle, err := ref.other.handleOfPair(ref.otherIx, p)

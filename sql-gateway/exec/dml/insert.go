@@ -273,6 +273,9 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 		if c == nil {
 			break
 		}
+		if in.dup == dupError || in.dup == dupIgnore { // the others change the row, and so lock it
+			in.env.readRow(c.taken)
+		}
 		if refused, err := in.tg.violationBefore(ctx, nil, e, c.index); refused != nil || err != nil {
 			return in.tg.errorOrWarn(refused, err)
 		}

@@ -169,6 +169,7 @@ type conflict struct {
 	handle []byte
 	key    []byte // of the row's record
 	record []byte // the row's value
+	taken  []byte // the key that both rows have: that of the record, or of an entry
 }
 
 // find returns the first conflict of a row. not is the key of a record that does not count: the row itself before a change.
@@ -178,7 +179,7 @@ func (l *lookup) find(e *EncodedRow, not []byte) (*conflict, error) {
 	}
 	if e.Record.Unique && !bytes.Equal(e.Record.Key, not) {
 		if val := l.value(e.Record.Key); val != nil {
-			return &conflict{-1, e.handle, e.Record.Key, val}, nil
+			return &conflict{-1, e.handle, e.Record.Key, val, e.Record.Key}, nil
 		}
 	}
 	for _, i := range l.tg.order[1:] {
@@ -214,7 +215,7 @@ func (l *lookup) taken(x Entry, index int, not []byte) (*conflict, error) {
 	if index == posting {
 		index = l.tg.arrayAt(x.Key)
 	}
-	return &conflict{index, handle, key, l.value(key)}, nil
+	return &conflict{index, handle, key, l.value(key), x.Key}, nil
 }
 
 // value is that of a key now; nil: it is free.

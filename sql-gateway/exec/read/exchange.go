@@ -89,6 +89,9 @@ func (x *exchange) Scan(ctx context.Context, req *exec.ReadRequest, to *distsql.
 	if !ok {
 		return errOwnWrites
 	}
+	if _, err := x.r.collect(ctx, req, false); err != nil {
+		return err
+	}
 	dreq := x.request(req)
 	if len(writes) > 0 {
 		optimization.OwnWritesPushdown.Applied()

@@ -37,6 +37,10 @@ type Session interface {
 	// Virtual and Lock are those of exec.Runtime.
 	Virtual(ctx context.Context, t *schema.Table, filter schema.NameFilter) (executor.Operator, error)
 	Lock(l *exec.RowLock, rows executor.Operator) (executor.Operator, error)
+	// BeforeLock is that of exec.RangeLocker.
+	BeforeLock(l *exec.RowLock)
+	// Search returns the collector of the statement's reads, or nil if it takes no range locks.
+	Search() *transaction.Search
 	// PlanContext returns the context in which the expressions of an index are compiled.
 	PlanContext() *bind.Context
 	// SetWaitingForMemory brackets a wait for admission.
@@ -85,6 +89,7 @@ var _ interface {
 	exec.Seeker
 	exec.Exchanger
 	exec.Restarter
+	exec.RangeLocker
 } = (*Reader)(nil)
 
 // Env implements exec.Runtime.

@@ -1,6 +1,7 @@
 package read
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"math"
@@ -60,6 +61,11 @@ func (r *Reader) readRecords(ctx context.Context, of *Records, keys [][]byte, al
 	from, err := r.recordGetter(ctx, of.Table, alone)
 	if err != nil {
 		return b, err
+	}
+	if search := r.Search().Table(of.Table); search != nil {
+		for _, key := range keys {
+			search.AddRow(bytes.Clone(key))
+		}
 	}
 	if b, err = r.decode(of, record.Read(ctx, from, keys, false), retain); err != nil {
 		return b, err

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -36,6 +37,8 @@ type scan struct {
 	overlay overlay
 	budget  int              // see sendBudget
 	sent    *distsql.Request // the last request to the stores, or nil
+	// tracker is not nil if the scan runs in the gateway to tell it how far it has come.
+	tracker *transaction.TableSearch
 }
 
 // Read implements exec.Runtime.
@@ -44,7 +47,13 @@ func (r *Reader) Read(ctx context.Context, req *exec.ReadRequest) (_ executor.Op
 	if s.overlay, err = r.begin(ctx, req); err != nil {
 		return nil, err
 	}
-	if s.budget = r.sendBudget(req, &s.overlay); s.needsPaging() {
+	if s.tracker, err = r.collect(ctx, req, true); err != nil {
+		return nil, err
+	}
+	if s.budget = r.sendBudget(req, &s.overlay); s.tracker != nil {
+		s.budget = neverSend
+	}
+	if s.needsPaging() {
 		return readPages(ctx, s)
 	}
 	return s.open(ctx, req.Ranges)
@@ -108,7 +117,11 @@ func (s *scan) open(ctx context.Context, ranges []kvclient.KeyRange) (executor.O
 			DAG: req.DAG, Given: req.Given, Fields: req.Fields, Env: r.Exec, Tally: r.tallyOf(req.Table), LookedUp: req.LookedUp,
 			Prepared: req.Prepared,
 		}
-		return distsql.SelectLocally(&local, s.overlay.pairs(ctx, req, ranges))
+		pairs := s.overlay.pairs(ctx, req, ranges)
+		if s.tracker != nil {
+			pairs, local.Paced = s.tracker.Scan(pairs, ranges, distsql.ScansBackward(req.DAG)), req.StopsEarly
+		}
+		return distsql.SelectLocally(&local, pairs)
 	}
 	if len(writes) > 0 {
 		optimization.OwnWritesPushdown.Applied()
@@ -149,7 +162,7 @@ func (r *Reader) Find(ctx context.Context, req *exec.FindRequest) (*distsql.Foun
 	if err != nil {
 		return nil, err
 	}
-	if txn.Serializable() { // it has to know which records are read
+	if txn.Serializable() || r.LocksRanges(req.Table) { // it has to know which records are read
 		return nil, nil
 	}
 	if writesRecords(txn, req.Table) || slices.ContainsFunc(req.Ranges, txn.HasWrites) {

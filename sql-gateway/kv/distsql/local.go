@@ -10,16 +10,20 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // SelectLocally runs the DAG of req in the gateway, as a store would. Its scan reads pairs, which must be in the order that
-// ScansBackward reports, and are closed with the result. It uses DAG, Prepared, Given, Fields, Env, Tally and LookedUp.
+// ScansBackward reports, and are closed with the result. It uses DAG, Prepared, Given, Fields, Env, Tally, LookedUp and Paced.
 func SelectLocally(req *Request, pairs kvclient.Iterator) (executor.Operator, error) {
 	if !req.LookedUp {
 		pairs = &examinedPairs{pairs, req.Tally}
+	}
+	if req.Paced {
+		pairs = newPacedPairs(pairs, req.DAG)
 	}
 	op, err := openLocally(req, pairs)
 	if err != nil {
@@ -132,6 +136,40 @@ func (p *examinedPairs) Next() (key, val []byte, ok bool, err error) {
 		p.tally.Examine(1)
 	}
 	return key, val, ok, err
+}
+
+// pacedPairs gives a scan no more pairs than its limit needs, as long as all of them pass. After that it reads ahead by a fraction of
+// what has been read.
+type pacedPairs struct {
+	kvclient.Iterator
+	limit, read uint64
+}
+
+// readAheadShare is that fraction, 1/8.
+const readAheadShare = 8
+
+func newPacedPairs(pairs kvclient.Iterator, plan *tipb.DAGRequest) *pacedPairs {
+	p := &pacedPairs{Iterator: pairs}
+	if i := slices.IndexFunc(plan.Executors, func(e *tipb.Executor) bool { return e.Limit != nil }); i >= 0 {
+		p.limit = plan.Executors[i].Limit.Limit
+	}
+	return p
+}
+
+// NextBatch implements executor.BatchIterator.
+func (p *pacedPairs) NextBatch(b *kvbatch.Pairs, rows int) (more bool, err error) {
+	n := p.limit - p.read
+	if p.read >= p.limit {
+		n = max(1, (p.read-p.limit)/readAheadShare)
+	}
+	for ; n > 0 && b.Len() < rows && !b.Full(); n, p.read = n-1, p.read+1 {
+		key, val, ok, err := p.Next()
+		if err != nil || !ok {
+			return false, err
+		}
+		b.Append(key, val)
+	}
+	return true, nil
 }
 
 // Scanner is a snapshot or a transaction.

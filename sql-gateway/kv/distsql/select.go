@@ -58,6 +58,8 @@ type Request struct {
 	Tally *Tally
 	// LookedUp is set if the request reads the records of index entries, which Tally has counted as examined.
 	LookedUp bool
+	// Paced keeps a scan in the gateway from reading far ahead of its consumer.
+	Paced bool
 	// Memory accounts for batches that wait to be read.
 	Memory *executor.Memory
 	// Admission is awaited once the rows turn out to be many, or Memory to be large; nil: the request never waits.

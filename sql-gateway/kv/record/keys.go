@@ -35,6 +35,9 @@ func (k *Keys) Empty() bool { return k.set == nil && len(k.list) == 0 }
 // AtMost reports whether there are at most n keys. It is false for a collection that can spill, which has more than 1,024.
 func (k *Keys) AtMost(n int) bool { return k.set == nil && len(k.list) <= n }
 
+// HeldBy reports whether the keys are few, and a pessimistic transaction holds their locks.
+func (k *Keys) HeldBy(txn *kvclient.Txn) bool { return k.set == nil && txn.Holds(k.list) }
+
 // Clear drops the keys. Without it their files stay until the transaction ends.
 func (k *Keys) Clear() {
 	k.set.Clear()

@@ -2,8 +2,11 @@ package transaction
 
 import (
 	"cmp"
+	"context"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // readsCommitted reports whether each statement reads the latest committed data at the given isolation level.
@@ -16,14 +19,36 @@ func (s *State) serializable(isolation string) bool {
 	return isolation == "SERIALIZABLE" && !s.vars.At(sysvar.TiDBSkipIsolationLevelCheck).On
 }
 
+// UsesRangeLocks reports whether the statement's transaction uses range locks, or will do so unless it is an optimistic one with
+// several statements.
+func (s *State) UsesRangeLocks() bool {
+	if s.txn != nil {
+		return s.txn.ranges
+	}
+	if s.NoRangeLocks || s.snapshot != nil || s.ReadsNext() {
+		return false
+	}
+	setting := s.vars.At(sysvar.ScreeRangeLocks).Text
+	return (setting == "ON" || setting == "AUTO" && s.vars.Compatibility().LocksRanges()) &&
+		s.gateway.Client.Features().Active(feature.RangeLocks)
+}
+
+// CheckSetting refuses to switch range locks on before the cluster supports them.
+func CheckSetting(ctx context.Context, c *kvclient.Client, name, val string) error {
+	if name != "scree_range_locks" || val != "ON" {
+		return nil
+	}
+	return c.Features().Require(ctx, feature.RangeLocks)
+}
+
 // nextIsolation returns the isolation level of a transaction that starts now. BEGIN may have fixed it already.
 func (s *State) nextIsolation() string {
 	return cmp.Or(s.isolation, s.next.Isolation, s.vars.At(sysvar.TransactionIsolation).Text)
 }
 
 // LocksReads reports whether plain queries in the statement's transaction lock the rows that they read, as MySQL's do under
-// SERIALIZABLE. Writers of these rows then wait. All other conflicts, and all those of an optimistic transaction or of an
-// autocommit statement with its triggers and functions, are found by validation; see kvclient.Txn.SetSerializable.
+// SERIALIZABLE. Writers of these rows then wait. Phantoms are prevented by range locks. Without them they are found by validation, and
+// so are all conflicts of an optimistic transaction or of an autocommit statement; see kvclient.Txn.SetSerializable.
 func (s *State) LocksReads() bool {
 	switch {
 	case s.autocommits():

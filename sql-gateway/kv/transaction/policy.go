@@ -43,6 +43,30 @@ const (
 	LockRows
 )
 
+// rangeLock is the way in which a statement that locks rows also protects the key ranges that it searches; see Search.
+type rangeLock uint8
+
+const (
+	noRanges    rangeLock = iota
+	checkRanges           // COMMIT fails if a range has changed, or another transaction has a lock in it
+	awaitRanges           // the statement waits for the locks in its ranges, and is retried if one has changed
+	lockRanges            // it also keeps them locked
+)
+
+// Sources says whether a statement also locks the rows that it reads from tables that it neither changes nor names in a locking
+// clause. The rules are InnoDB's.
+type Sources uint8
+
+const (
+	// NoSources is for a query.
+	NoSources Sources = iota
+	// InsertSources is for INSERT ... SELECT, and UpdateSources for the UPDATE of one table. They lock none under READ COMMITTED.
+	InsertSources
+	UpdateSources
+	// AllSources is for other changes, for the subqueries of SET and DO, and for queries under SERIALIZABLE.
+	AllSources
+)
+
 // timestamp is the choice of a read timestamp.
 type timestamp uint8
 
@@ -77,6 +101,7 @@ const (
 type situation struct {
 	level       level
 	pessimistic bool
+	ranges      bool // the transaction uses range locks
 	intent      Intent
 	attempt     attempt
 	nested      bool // the statement belongs to a trigger or function
@@ -141,5 +166,27 @@ func (s situation) policy() policy {
 		return policy{renewedSnapshot, LockNone}
 	default:
 		return policy{snapshot, LockNone}
+	}
+}
+
+// rangeLock continues the table for transactions that use range locks. An optimistic one is an autocommit statement, which is run
+// again as a pessimistic one if its check fails. A pessimistic one with range locks needs no validation to be serializable.
+//
+//	lock       level           ranges
+//	---------  --------------  ------
+//	none                       none
+//	at commit                  check
+//	rows       READ COMMITTED  await
+//	           any other       lock
+func (s situation) rangeLock() rangeLock {
+	switch lock := s.policy().lock; {
+	case !s.ranges || lock == LockNone:
+		return noRanges
+	case lock == LockAtCommit:
+		return checkRanges
+	case s.level == readCommitted:
+		return awaitRanges
+	default:
+		return lockRanges
 	}
 }

@@ -52,6 +52,8 @@ type State struct {
 	zone    func() *time.Location // the value of time_zone
 	// Control identifies the resource group of the running statement. It may be nil.
 	Control kvclient.ResourceControl
+	// NoRangeLocks overrides scree_range_locks, for a session whose changes were serialized elsewhere.
+	NoRangeLocks bool
 	// tables holds the transaction's metadata locks. DDL on these tables waits until the transaction ends.
 	tables  *catalog.LockHolder
 	startTS atomic.Uint64
@@ -154,7 +156,9 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string, mayDefer
 		return s.OpenAt(ctx, s.snapshot.TS)
 	}
 	known := s.gateway.Catalog.Current()
-	kv, err := s.gateway.Client.BeginWith(ctx, s.clientOptions(mode, mayDefer && !s.serializable(isolation)))
+	ranges := s.UsesRangeLocks() && (mode == Pessimistic || s.autocommits())
+	validates := s.serializable(isolation) && (!ranges || s.autocommits())
+	kv, err := s.gateway.Client.BeginWith(ctx, s.clientOptions(mode, mayDefer && !validates))
 	if err != nil {
 		return nil, err
 	}
@@ -166,13 +170,13 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string, mayDefer
 	} else {
 		kv.Single()
 	}
-	if s.serializable(isolation) {
+	if validates {
 		kv.SetSerializable()
 	}
 	kv.SetResourceControl(s.Control)
 	kv.SetFence(s.gateway.Catalog.Fence(s.tables))
 	s.txn = &Transaction{
-		Txn: kv, Pessimistic: mode == Pessimistic, since: time.Now(), known: known,
+		Txn: kv, Pessimistic: mode == Pessimistic, since: time.Now(), known: known, ranges: ranges,
 		readCommitted: s.MultiStatement() && mode == Pessimistic && readsCommitted(isolation),
 	}
 	return s.txn, nil
@@ -266,11 +270,14 @@ func (s *State) Commit(ctx context.Context) error {
 		return nil
 	}
 	s.temporaryPrimaries = s.temporaryPrimaries || txn.DependsOn(temporaryKeys)
-	if txn.Len() == 0 && !txn.Serializable() && !txn.Speculates() {
+	if txn.DeclaresWrites() {
+		txn.SetCommitWait(s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds())
+	}
+	if txn.Len() == 0 && !txn.Serializable() && !txn.Speculates() && !txn.HasRanges() {
 		txn.Txn.Rollback()
 	} else if err := commit(ctx, txn); err != nil {
 		s.recordEnd(txn, insight.Abort)
-		return s.commitFailed(ctx, txn.Txn, err)
+		return s.commitFailed(ctx, txn.Txn, txn.commitError(err))
 	}
 	s.recordEnd(txn, insight.Commit)
 	if len(txn.rows) > 0 {

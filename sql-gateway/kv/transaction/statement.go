@@ -2,6 +2,7 @@ package transaction
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -36,13 +38,22 @@ type Statement struct {
 	UndoTo int
 	// Inner is true in a trigger or function. The enclosing statement may be reading meanwhile.
 	Inner bool
+	// Rerunnable is true if the session runs the statement again after a conflict of its optimistic transaction.
+	Rerunnable bool
+	Sources    Sources
 	Session
+
+	// Search is set while Run runs a statement with range locks.
+	Search     *Search
+	searchRoom Search
 }
 
 // Session provides the operations that a locking statement needs from its session.
 type Session interface {
 	// TableByID returns the table with the given ID, or nil.
 	TableByID(id int64) *schema.Table
+	// IsTarget reports whether the statement changes the table with the given ID.
+	IsTarget(id int64) bool
 	// InsertsOnly reports whether the statement is an INSERT whose only reads are checks for duplicate keys.
 	InsertsOnly() bool
 	// Restart resets the session state that a failed attempt has changed.
@@ -61,6 +72,11 @@ const maxAttempts = 256
 // a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is locked, Run undoes the
 // attempt and retries; see also contention.go.
 func (s *Statement) Run(ctx context.Context, try func() (record.Keys, error)) error {
+	if how := s.Txn.situation(s.Intent).rangeLock(); how != noRanges {
+		s.Search = &s.searchRoom
+		s.Search.st, s.Search.how, s.Search.locker = s, how, s.Txn.RangeLocker()
+		defer s.endSearch()
+	}
 	for attempt := 1; ; attempt++ {
 		p := s.policy(attempt)
 		if err := s.Txn.readAt(ctx, p.timestamp); err != nil {
@@ -79,6 +95,12 @@ func (s *Statement) Run(ctx context.Context, try func() (record.Keys, error)) er
 			return err
 		}
 	}
+}
+
+func (s *Statement) endSearch() {
+	s.Search.clear()
+	s.Search.locker.Close()
+	s.Search = nil
 }
 
 // ForgetReads exempts the statement's reads since a savepoint from the validation of a serializable transaction. Those of an inner
@@ -105,25 +127,54 @@ func (s *Statement) policy(attempt int) policy {
 }
 
 func (s *Statement) attempt(ctx context.Context, lock LockKind, try func() (record.Keys, error)) error {
-	if lock != LockAtCommit {
-		if err := s.lockRecords(ctx); err != nil {
+	if s.Search != nil {
+		s.Search.begin()
+	}
+	if lock != LockAtCommit || s.Search != nil {
+		if err := s.lockRecords(ctx, lock); err != nil {
 			return err
 		}
 	}
 	keys, err := try()
+	if err == nil {
+		err = s.Search.LockRanges(ctx)
+	}
 	if err != nil {
 		keys.Clear()
-		return err
-	}
-	if !keys.Empty() {
-		s.SetWaiting(true)
-		err = s.Lock.AcquireAll(ctx, s.Txn.Txn, keys)
-		s.SetWaiting(false)
+	} else {
+		err = s.lockWritten(ctx, keys)
 	}
 	if err != nil {
+		return s.confirmFailure(ctx, err)
+	}
+	if err := s.Search.finish(ctx, false); err != nil {
 		return err
 	}
 	return s.Txn.ConfirmRemovals(ctx)
+}
+
+// confirmFailure returns the error of an attempt once the reads that may have caused it are protected, as InnoDB's locks outlast a
+// failed statement. A duplicate key is such a read. If one of them is outdated, it returns the conflict instead.
+func (s *Statement) confirmFailure(ctx context.Context, err error) error {
+	if s.Search == nil || ctx.Err() != nil || isLockFailure(err) {
+		return err
+	}
+	if exists, ok := errors.AsType[*kvclient.KeyExistsError](err); ok {
+		s.Search.Constraints().AddRow(exists.Key)
+	}
+	failed := s.Search.finish(ctx, true)
+	if failed == nil && s.Search.how == checkRanges && !s.Inner {
+		failed = s.Txn.CheckRanges(ctx)
+	}
+	return cmp.Or(failed, err)
+}
+
+// isLockFailure reports whether an attempt has failed to get a lock. A nested statement has converted its error already.
+func isLockFailure(err error) bool {
+	if e, ok := errors.AsType[*sqlerr.Error](err); ok {
+		return slices.Contains([]uint16{mysql.ErrLockWaitTimeout, mysql.ErrLockDeadlock, mysql.ErrTableDefChanged}, e.Code)
+	}
+	return kvutil.IsRace(err) || Aborts(err) || errors.Is(err, kvclient.ErrLockNoWait)
 }
 
 // beginsWithLocks reports whether the statement locks its rows before it reads them, and is unlikely to read other keys. DML on a
@@ -131,19 +182,16 @@ func (s *Statement) attempt(ctx context.Context, lock LockKind, try func() (reco
 func (s *Statement) beginsWithLocks() bool {
 	if s.Query != nil {
 		if records := s.Query.Records(); len(records) > 0 {
-			key, err := tablekey.Decode(records[0])
-			if err != nil {
-				return false
-			}
-			t := s.TableByID(key.TableID)
+			t := s.tableOf(records[0])
 			return t != nil && !t.InForeignKey()
 		}
 	}
 	return s.InsertsOnly()
 }
 
-// lockRecords locks and reads the query's records before execution. It does so only if their keys are known in advance.
-func (s *Statement) lockRecords(ctx context.Context) (err error) {
+// lockRecords locks and reads the query's records before execution. It does so only if their keys are known in advance. With
+// LockAtCommit it only collects them.
+func (s *Statement) lockRecords(ctx context.Context, lock LockKind) (err error) {
 	if s.Query == nil {
 		return nil
 	}
@@ -156,15 +204,47 @@ func (s *Statement) lockRecords(ctx context.Context) (err error) {
 		s.Query.SetRecords(records)
 	}
 	records, now := s.Query.Records(), s.Txn.ReadTS()
-	if len(records) > 0 {
+	if len(records) > 0 && lock != LockAtCommit {
 		s.SetWaiting(true)
 		err = s.Lock.AcquireAndRead(ctx, s.Txn.Txn, records)
 		s.SetWaiting(false)
 	}
 	if entries != nil && s.Txn.ReadTS() != now {
 		s.Query.SetRecords(nil) // a record changed after its index entry was read, so the entry may now point elsewhere
+	} else if records != nil && s.Search != nil {
+		s.collectRecords(of, records, lock)
 	}
 	return err
+}
+
+// collectRecords takes the place of the reads of a query that has only these records. An index entry that leads to one of them cannot
+// change without it.
+func (s *Statement) collectRecords(of *schema.Table, records [][]byte, lock LockKind) {
+	if of == nil && len(records) > 0 {
+		of = s.tableOf(records[0])
+	}
+	if of == nil {
+		return
+	}
+	for i := 0; lock == LockAtCommit && i < len(records); i++ {
+		s.searchOfQuery(of).AddRow(records[i])
+	}
+	s.Search.ignorePlan(of.ID)
+}
+
+// searchOfQuery returns the search of the only table of the query, whose rows have the statement's lock.
+func (s *Statement) searchOfQuery(of *schema.Table) *TableSearch {
+	s.Search.LockClause(of, s.Lock, false)
+	return s.Search.Table(of)
+}
+
+// tableOf returns the table of a record key, or nil.
+func (s *Statement) tableOf(record []byte) *schema.Table {
+	key, err := tablekey.Decode(record)
+	if err != nil {
+		return nil
+	}
+	return s.TableByID(key.TableID)
 }
 
 // recordsOfEntries reads unique index entries and returns the sorted keys of the records that they point to. It returns nil if an
@@ -172,9 +252,12 @@ func (s *Statement) lockRecords(ctx context.Context) (err error) {
 func (s *Statement) recordsOfEntries(ctx context.Context, t *schema.Table, entries [][]byte) ([][]byte, error) {
 	records := make([][]byte, 0, len(entries))
 	for it := record.Read(ctx, s.Txn.Txn, entries, false); ; {
-		_, val, ok, err := it.Next()
+		entry, val, ok, err := it.Next()
 		if err != nil {
 			return nil, err
+		}
+		for ; len(entries) > 0 && !bytes.Equal(entries[0], entry); entries = entries[1:] { // no record stands for an absent entry
+			s.searchOfQuery(t).AddRow(entries[0])
 		}
 		if !ok {
 			break
@@ -183,7 +266,7 @@ func (s *Statement) recordsOfEntries(ctx context.Context, t *schema.Table, entri
 		if !ok {
 			return nil, nil // the plan's operators report the malformed entry
 		}
-		records = append(records, key)
+		records, entries = append(records, key), entries[1:]
 	}
 	slices.SortFunc(records, bytes.Compare)
 	return records, nil

@@ -39,6 +39,7 @@ type Transaction struct {
 	Arena dml.Arena
 	// readCommitted is true if each statement reads the data committed when it starts. It is set only for pessimistic transactions.
 	readCommitted bool
+	ranges        bool             // it uses range locks
 	fixed         atomic.Bool      // the client depends on the snapshot; see RecordRead
 	known         *schema.Snapshot // a schema that is not newer than the snapshot; see Knows
 	overtaken     overtakenRows
@@ -70,7 +71,7 @@ func (t *Transaction) AddedRows(table int64) int64 {
 // failure, it rolls back a multi-statement transaction so that the other transactions can proceed.
 func (s *State) LockError(ctx context.Context, err error) error {
 	txn := s.txn
-	switch {
+	switch err = txn.lostLock(err); {
 	case err == nil:
 		return nil
 	case errors.As(err, new(*kvclient.LockTimeoutError)):
@@ -79,6 +80,28 @@ func (s *State) LockError(ctx context.Context, err error) error {
 		s.Rollback()
 	}
 	return s.gateway.NameDuplicate(ctx, txn.Txn, err)
+}
+
+// lostLock makes the loss of a row lock an error 1213 in a transaction with range locks. Applications of MySQL retry only that one.
+func (t *Transaction) lostLock(err error) error {
+	if t == nil || !t.DeclaresWrites() || !errors.Is(err, kvclient.ErrRolledBack) && !errors.Is(err, kvclient.ErrCommitLost) {
+		return err
+	}
+	return &kvclient.SerializationError{}
+}
+
+// commitError gives the failed COMMIT of a pessimistic transaction with range locks the errors of MySQL.
+func (t *Transaction) commitError(err error) error {
+	if !t.DeclaresWrites() {
+		return err
+	}
+	if conflict, ok := errors.AsType[*kvclient.WriteConflictError](err); ok {
+		return &kvclient.SerializationError{Key: conflict.Conflict.GetKey()}
+	}
+	if errors.As(err, new(*kvclient.LockTimeoutError)) {
+		return sqlerr.New(mysql.ErrLockWaitTimeout)
+	}
+	return t.lostLock(err)
 }
 
 // Aborts reports whether err ends a transaction with error 1213, after which it may succeed if it is run again.

@@ -108,5 +108,8 @@ func (m Mode) GreetingCollation() uint8 {
 // AnalyzesAsTree reports whether EXPLAIN ANALYZE has the format TREE while explain_format is one of MySQL's other formats.
 func (m Mode) AnalyzesAsTree() bool { return m == MySQL }
 
+// LocksRanges reports whether transactions use range locks unless scree_range_locks says otherwise.
+func (m Mode) LocksRanges() bool { return m == MySQL }
+
 // OrdersAutoIncrement reports whether AUTO_INCREMENT values increase across gateways.
 func (m Mode) OrdersAutoIncrement() bool { return m == MySQL }

@@ -28,6 +28,7 @@ const (
 	ScreeCompatibility
 	ScreeDisabledOptimizations
 	ScreeMemoryWaitTimeout
+	ScreeRangeLocks
 	ScreeVectorsAsText
 	SQLBigSelects
 	SQLLogBin
@@ -69,6 +70,7 @@ var frequentNames = [frequentCount]string{
 	ScreeCompatibility:               compat.Variable,
 	ScreeDisabledOptimizations:       "scree_disabled_optimizations",
 	ScreeMemoryWaitTimeout:           "scree_memory_wait_timeout",
+	ScreeRangeLocks:                  "scree_range_locks",
 	ScreeVectorsAsText:               "scree_vectors_as_text",
 	SQLBigSelects:                    "sql_big_selects",
 	SQLLogBin:                        "sql_log_bin",

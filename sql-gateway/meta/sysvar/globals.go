@@ -25,7 +25,7 @@ type Options struct {
 	// SetCompatibility stores the cluster's compatibility mode. The owner reports the result through SetDefaults.
 	SetCompatibility func(ctx context.Context, mode compat.Mode) error
 	// Check, if not nil, rejects values that this gateway does not support.
-	Check func(name, val string) error
+	Check func(ctx context.Context, name, val string) error
 	// Changed, if not nil, is called for each new value, in the order of the changes. It runs under the mutex of Globals.
 	Changed func(name, val string)
 }
@@ -112,7 +112,7 @@ func (g *Globals) set(ctx context.Context, d *Definition, val string, to dialect
 		return g.opts.SetCompatibility(ctx, compat.Of(val))
 	}
 	if g.opts.Check != nil {
-		if err := g.opts.Check(d.Name, val); err != nil {
+		if err := g.opts.Check(ctx, d.Name, val); err != nil {
 			return err
 		}
 	}

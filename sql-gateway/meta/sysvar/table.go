@@ -116,6 +116,7 @@ var effective = []*Definition{
 	number("tidb_adaptive_closest_read_threshold", 4096, 0, math.MaxInt64),
 	text("tidb_snapshot", "").only(Session),
 	onOff("tidb_skip_isolation_level_check", "OFF"),
+	oneOf("scree_range_locks", "AUTO", "OFF", "ON", "AUTO"),
 	oneOf("tidb_txn_mode", "pessimistic", "", "optimistic", "pessimistic"),
 	isolation("transaction_isolation").also("tx_isolation"),
 	isolation("tx_isolation").also("transaction_isolation"),

@@ -32,6 +32,8 @@ type Finder struct {
 	// below 2^63. LowHandles are the tables for which each execution has to verify that.
 	AssumesLowHandles bool
 	LowHandles        []*schema.Table
+	// LocksRanges is set if the statement locks the ranges that it scans.
+	LocksRanges bool
 }
 
 // NewFinder makes one for a statement; ctx tells in which zone its times are.
@@ -127,6 +129,7 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 	}
 	bar += best.longFilterCost(s)
 	scansAllRows := !best.IsRestricted() && best.Cost >= rows // and not a columnar replica
+	best.Cost, bar = best.Cost+f.lockCost(rows, best), bar+f.lockCost(rows, best)
 	for _, ix := range s.Table.Indexes {
 		if ix.Clustered || !s.Hints.Allow(ix) {
 			continue
@@ -140,11 +143,28 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 		if p.Covering && scansAllRows {
 			p.Cost = math.Min(p.Cost, rows*cost.MaxCoveringShare)
 		}
+		p.Cost += f.lockCost(rows, p)
 		if total := p.Cost + p.longFilterCost(s); total < bar || s.Hints.Forces(ix) {
 			best, bar = p, total
 		}
 	}
 	return best
+}
+
+// lockedRowsMin is the least size that lockCost assumes of a table. A small one has as many gaps as others want to fill.
+const lockedRowsMin = 1000
+
+// lockCost is the cost to other transactions of the ranges that a path locks. A locked row counts like a lookup, so that an index wins
+// if it has at most about half of the table.
+func (f *Finder) lockCost(rows float64, p *Path) float64 {
+	if !f.LocksRanges {
+		return 0
+	}
+	share := p.Share
+	if p.IsRestricted() && rows < lockedRowsMin {
+		share /= 2 // its few rows may all have one value
+	}
+	return cost.IndexCost(max(rows, lockedRowsMin), false) * share
 }
 
 // postingsPath reads the one index of an inverted table.

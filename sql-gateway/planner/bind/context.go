@@ -34,6 +34,8 @@ type Context struct {
 	KeepsLocks bool
 	// LocksReads: blocks without a locking clause have one that says FOR SHARE, as the transaction is SERIALIZABLE.
 	LocksReads bool
+	// RangeLocks is set if a change or a locking read locks the key ranges that it scans.
+	RangeLocks bool
 	// AsOf: the statement reads at the time that its AS OF clauses name. Without, they are refused.
 	AsOf bool
 	// WithoutAsOf, unless it is nil, is the error for a table outside of views that has no AS OF clause.

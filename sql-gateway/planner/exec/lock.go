@@ -27,6 +27,19 @@ type LockedTable struct {
 	Handle []int
 }
 
+// RangeLocker is a Runtime that may lock the key ranges that it reads.
+type RangeLocker interface {
+	// BeforeLock is called before the input of a lock is opened.
+	BeforeLock(l *RowLock)
+	// LocksRanges reports whether all that is read of a table gets locked, so that reading ahead would block other transactions.
+	LocksRanges(t *schema.Table) bool
+}
+
+func (o *opener) locksRanges(t *schema.Table) bool {
+	locker, ok := o.rt.(RangeLocker)
+	return ok && locker.LocksRanges(t)
+}
+
 func (o *opener) lock(p *physical.Lock) (executor.Operator, error) {
 	at := scalar.OffsetsOf(p.Child.Basics().Cols)
 	l := &RowLock{Clause: p.Node.Clause, Count: p.Node.Count}
@@ -38,6 +51,9 @@ func (o *opener) lock(p *physical.Lock) (executor.Operator, error) {
 			handle[i] = at[c]
 		}
 		l.Tables = append(l.Tables, LockedTable{t.Table, handle})
+	}
+	if locker, ok := o.rt.(RangeLocker); ok {
+		locker.BeforeLock(l)
 	}
 	rows, err := o.open(p.Child)
 	if err != nil {

@@ -41,6 +41,7 @@ type lookupOp struct {
 	places []int // of the handle in the index reader's columns
 	rows   executor.Operator
 	batch  int
+	paced  bool // batches begin with one row and grow slowly
 	done   bool
 	pend   executor.Batch // index rows not yet taken
 	at     int
@@ -56,6 +57,9 @@ func (o *opener) lookup(p *physical.Lookup, ranges []kvclient.KeyRange) (*lookup
 	}
 	if first := p.Index.Scan.Path.First; first > 0 {
 		l.batch = int(min(max(first, lookupBatchFirst), float64(l.batch)))
+		if l.paced = o.locksRanges(p.Table.Scan.Path.Table) && p.Limit == nil; l.paced {
+			l.batch = 1
+		}
 	}
 	offsets := scalar.OffsetsOf(p.Index.Cols)
 	for _, c := range p.Handle {
@@ -193,7 +197,11 @@ func (l *lookupOp) keys(ctx context.Context) ([][]byte, error) {
 			out = append(out, h)
 		}
 	}
-	l.batch = min(l.batch*4, lookupBatchMax)
+	growth := 3 * l.batch
+	if l.paced {
+		growth = (l.batch + 1) / 2
+	}
+	l.batch = min(l.batch+growth, lookupBatchMax)
 	return out, nil
 }
 

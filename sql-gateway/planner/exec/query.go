@@ -224,6 +224,8 @@ type ReadRequest struct {
 	Rows float64
 	// Scanned is the estimated number of rows that the scan reads.
 	Scanned float64
+	// StopsEarly is set if only the first rows are probably needed.
+	StopsEarly bool
 	// Alone: the plan reads nothing else.
 	Alone bool
 	// LookedUp is set if the ranges are the records that the entries of an index have led to.

@@ -92,7 +92,7 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	req := &ReadRequest{
 		Table: path.Table, Index: path.Index, Ranges: ranges,
 		Stats: o.stats.reader(p), Alone: o.alone, Rows: plan.Basics().Rows, Scanned: scannedRows(p.Scan, plan),
-		LookedUp: p.IsLookedUp(), Warn: o.warn,
+		LookedUp: p.IsLookedUp(), Warn: o.warn, StopsEarly: path.First > 0 || endsInLimit(plan),
 	}
 	if exact {
 		req.Records, _ = path.Records()
@@ -106,6 +106,14 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 		return req, nil
 	}
 	return req, o.addDAG(req, p, plan, cols, exact)
+}
+
+func endsInLimit(plan physical.Node) bool {
+	if p, ok := plan.(*physical.Project); ok {
+		plan = p.Child
+	}
+	_, ok := plan.(*physical.Limit)
+	return ok
 }
 
 // addDAG completes a request with a DAG of its own, and the rows of its receivers. exact is that of the request's ranges.

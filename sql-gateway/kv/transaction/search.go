@@ -1,0 +1,345 @@
+package transaction
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// Search collects the key ranges and rows that one attempt of a locking statement reads, and protects them as rangeLock says. It
+// belongs to the goroutine that runs the plan. Its methods may be called on a nil Search, which collects nothing.
+//
+// The statement reads first and locks afterwards, so that a scan that stops early locks only what it has passed. Ranges are locked
+// before rows, so that contenders queue for them while they hold nothing. A row that the statement locks anyway needs no range.
+//
+// Invariant: when an attempt ends, also with an error that follows from what it has read, all that it has collected is protected.
+type Search struct {
+	st     *Statement
+	how    rangeLock
+	locker kvclient.RangeLocker
+	// since is the read timestamp of the first collected read. Later reads of the attempt may have a newer one.
+	since uint64
+	// tables has an element for each table that has been read or has a locking clause, and constraints the reads of unique and foreign
+	// key checks.
+	tables      []*TableSearch
+	constraints TableSearch
+	requested   bool // ranges have been sent to the stores
+
+	tableRoom [1]*TableSearch
+	firstRoom TableSearch
+}
+
+// TableSearch is the part of a Search that belongs to one table.
+type TableSearch struct {
+	s    *Search
+	id   int64
+	lock record.Lock
+	// ignored is set if the table's reads need no protection. lasting is set if it must last although the transaction keeps no ranges.
+	ignored, lasting bool
+	known            bool // see ignorePlan
+	// passesLocked is set if a scan of records does not wait for rows that fail its conditions.
+	passesLocked bool
+
+	ranges  []kvclient.KeyRange
+	rows    record.Keys
+	scans   []*Scan // that are open
+	rowRoom [2][]byte
+}
+
+const (
+	// rangesPerBatch is the number of ranges from which they are locked before the attempt ends.
+	rangesPerBatch = 16 << 10
+	// rowsWithRanges is the number of rows up to which they are locked along with the ranges, so that both are granted at once.
+	rowsWithRanges = 64
+)
+
+// begin starts an attempt.
+func (s *Search) begin() {
+	s.clear()
+	s.tables, s.since, s.requested = s.tableRoom[:0], 0, false
+	s.constraints = TableSearch{s: s, lock: record.Lock{Wait: s.st.Lock.Wait, Shared: true}, lasting: true}
+	s.constraints.rows = record.KeysIn(s.constraints.rowRoom[:])
+}
+
+func (s *Search) clear() {
+	for _, t := range s.tables {
+		t.rows.Clear()
+	}
+	s.constraints.rows.Clear()
+}
+
+// Table returns the search of a table, or nil if its reads need no protection.
+func (s *Search) Table(def *schema.Table) *TableSearch {
+	if s == nil || def == nil {
+		return nil
+	}
+	if t := s.table(def.ID); !t.ignored {
+		return t
+	}
+	return nil
+}
+
+// table returns the element of a table. Unless the statement has said otherwise, a new one is for a target or a source.
+func (s *Search) table(id int64) *TableSearch {
+	for _, t := range s.tables {
+		if t.id == id {
+			return t
+		}
+	}
+	t := &s.firstRoom
+	if len(s.tables) > 0 {
+		t = new(TableSearch)
+	}
+	st, target := s.st, s.st.IsTarget(id)
+	*t = TableSearch{s: s, id: id, lock: record.Lock{Wait: st.Lock.Wait, Shared: !target}}
+	t.rows = record.KeysIn(t.rowRoom[:])
+	switch committed := s.how == awaitRanges; {
+	case schema.IsTemporary(id):
+		t.ignored = true
+	case target:
+		t.passesLocked = committed && st.Sources == UpdateSources
+	case committed:
+		t.ignored, t.lasting = st.Sources < AllSources, true
+	default:
+		t.ignored = st.Sources == NoSources
+	}
+	s.tables = append(s.tables, t)
+	return t
+}
+
+// LockClause records that a locking clause applies to a table that is about to be read. With SKIP LOCKED only its rows are locked,
+// so that the consumers of a queue do not wait for each other.
+func (s *Search) LockClause(def *schema.Table, lock record.Lock, skips bool) {
+	if s == nil || schema.IsTemporary(def.ID) {
+		return
+	}
+	t := s.table(def.ID)
+	if t.known {
+		return
+	}
+	lock.Shared = lock.Shared && t.lock.Shared
+	t.lock, t.ignored, t.lasting, t.passesLocked = lock, skips, false, false
+}
+
+// ignorePlan records that the plan reads nothing but records of a table that are locked or collected already.
+func (s *Search) ignorePlan(id int64) {
+	t := s.table(id)
+	t.ignored, t.known = true, true
+}
+
+// Constraints returns the search for the reads of unique and foreign key checks, or nil. They are locked at any isolation level.
+func (s *Search) Constraints() *TableSearch {
+	if s == nil {
+		return nil
+	}
+	return &s.constraints
+}
+
+func (t *TableSearch) noteRead() { t.s.since = cmp.Or(t.s.since, t.s.st.Txn.ReadTS()) }
+
+// AddRow collects a record or an entry of a unique index, which need not exist. The key must not change. t may be nil.
+func (t *TableSearch) AddRow(key []byte) {
+	if t != nil {
+		t.noteRead()
+		t.rows.Add(t.s.st.Txn.Txn, key)
+	}
+}
+
+// AddRanges collects ranges that are read to their ends. They must not change.
+func (t *TableSearch) AddRanges(ctx context.Context, ranges ...kvclient.KeyRange) error {
+	t.noteRead()
+	if t.ranges = append(t.ranges, ranges...); len(t.ranges) < rangesPerBatch {
+		return nil
+	}
+	return t.s.LockRanges(ctx)
+}
+
+// PassesLocked reports whether scans of the table's records are left out. As in InnoDB, an UPDATE under READ COMMITTED waits only for
+// the rows whose committed versions match.
+func (t *TableSearch) PassesLocked() bool { return t.passesLocked }
+
+// KeepsRows reports whether a scan should name the keys that it reads, because it would otherwise keep its ranges under READ
+// COMMITTED.
+func (t *TableSearch) KeepsRows() bool { return t.lasting && t.s.how == awaitRanges }
+
+// LockFirst locks ranges before they are read, so that a long statement does not learn of a conflict when its work is done.
+func (t *TableSearch) LockFirst(ctx context.Context, ranges []kvclient.KeyRange) error {
+	s := t.s
+	if err := t.AddRanges(ctx, ranges...); err != nil || s.how != checkRanges {
+		return cmp.Or(err, s.LockRanges(ctx))
+	}
+	if !s.st.Rerunnable {
+		return nil
+	}
+	err := s.locker.Lock(ctx, t.locksOn(nil, ranges), s.since, kvclient.ImpatientWait)
+	if blocked, ok := errors.AsType[*kvclient.LockTimeoutError](err); ok { // the next attempt is pessimistic
+		return &kvclient.SerializationError{Key: blocked.Lock.GetKey()}
+	}
+	return err
+}
+
+// LockRanges protects the ranges that have been collected so far. The caller is about to lock rows.
+func (s *Search) LockRanges(ctx context.Context) error {
+	if s == nil || !s.constraints.hasRanges() && !slices.ContainsFunc(s.tables, (*TableSearch).hasRanges) {
+		return nil
+	}
+	return s.protect(ctx, rowsWithRanges, false)
+}
+
+func (t *TableSearch) hasRanges() bool { return len(t.ranges)+len(t.scans) > 0 }
+
+// finish protects all that has been collected. failed means that the attempt's writes will be rolled back.
+func (s *Search) finish(ctx context.Context, failed bool) error {
+	if s == nil {
+		return nil
+	}
+	return s.protect(ctx, -1, failed)
+}
+
+// protect protects the ranges, and the rows of each table that has at most rowsMax. A negative rowsMax means all.
+func (s *Search) protect(ctx context.Context, rowsMax int, failed bool) error {
+	var batch lockBatch
+	for i := range len(s.tables) + 1 {
+		t := &s.constraints
+		if i < len(s.tables) {
+			t = s.tables[i]
+		}
+		if err := t.addTo(ctx, &batch, rowsMax, failed); err != nil {
+			return err
+		}
+	}
+	return s.send(ctx, &batch)
+}
+
+// lockBatch is ranges that are protected in the same way.
+type lockBatch struct {
+	locks []kvclient.RangeLock
+	of    *TableSearch // one of their tables
+}
+
+// addTo moves what has been collected to a batch, which it sends first if it cannot be shared.
+func (t *TableSearch) addTo(ctx context.Context, b *lockBatch, rowsMax int, failed bool) error {
+	s := t.s
+	if !t.hasRanges() && t.rows.Empty() {
+		return nil
+	}
+	if b.of != nil && (b.of.lock.Wait != t.lock.Wait || b.of.KeepsRows() != t.KeepsRows()) {
+		if err := s.send(ctx, b); err != nil {
+			return err
+		}
+	}
+	b.of, b.locks, t.ranges = t, t.locksOn(b.locks, t.ranges), nil
+	for _, scan := range t.scans {
+		b.locks = t.locksOn(b.locks, scan.passed())
+	}
+	if rowsMax >= 0 && !t.rows.AtMost(rowsMax) {
+		return nil
+	}
+	defer t.rows.Clear()
+	return t.rows.Each(func(keys [][]byte) error {
+		for _, key := range keys {
+			if _, written := s.st.Txn.Written(key); written && s.how == checkRanges && !failed { // its prewrite checks it
+				continue
+			}
+			if !s.st.Txn.HoldsSince(key, s.since) {
+				b.locks = append(b.locks, kvclient.RangeLock{KeyRange: kvclient.PointRange(key), Exclusive: !t.lock.Shared})
+			}
+		}
+		if len(b.locks) < rangesPerBatch {
+			return nil
+		}
+		return s.send(ctx, b)
+	})
+}
+
+func (t *TableSearch) locksOn(locks []kvclient.RangeLock, ranges []kvclient.KeyRange) []kvclient.RangeLock {
+	for _, r := range ranges {
+		locks = append(locks, kvclient.RangeLock{KeyRange: r, Exclusive: !t.lock.Shared})
+	}
+	return locks
+}
+
+// send protects the ranges of a batch, and empties it.
+func (s *Search) send(ctx context.Context, b *lockBatch) error {
+	locks, st := b.locks, s.st
+	if b.locks = nil; len(locks) == 0 {
+		return nil
+	}
+	if s.how == checkRanges {
+		st.Txn.ProtectRanges(locks, s.since)
+		return nil
+	}
+	s.requested = true
+	st.SetWaiting(true)
+	defer st.SetWaiting(false)
+	if s.how == awaitRanges && !b.of.lasting {
+		return s.locker.Await(ctx, locks, s.since, b.of.lock.Wait)
+	}
+	return s.locker.Lock(ctx, locks, s.since, b.of.lock.Wait)
+}
+
+// Scan is an iterator over ascending ranges that collects only the part of them that it has passed.
+type Scan struct {
+	kvclient.Iterator
+	of     *TableSearch
+	ranges []kvclient.KeyRange
+	desc   bool
+	last   []byte // nil before the first key
+	ended  bool
+}
+
+// Scan wraps the iterator of ranges, which it reads backward if desc is set.
+func (t *TableSearch) Scan(pairs kvclient.Iterator, ranges []kvclient.KeyRange, desc bool) *Scan {
+	t.noteRead()
+	scan := &Scan{Iterator: pairs, of: t, ranges: ranges, desc: desc}
+	t.scans = append(t.scans, scan)
+	return scan
+}
+
+// Next implements kvclient.Iterator.
+func (s *Scan) Next() (key, val []byte, ok bool, err error) {
+	if key, val, ok, err = s.Iterator.Next(); !ok {
+		s.ended = err == nil
+		return nil, nil, false, err
+	}
+	if s.last = append(s.last[:0], key...); s.of.KeepsRows() {
+		s.of.AddRow(bytes.Clone(key))
+	}
+	return key, val, true, nil
+}
+
+// Close implements kvclient.Iterator.
+func (s *Scan) Close() {
+	s.Iterator.Close()
+	if i := slices.Index(s.of.scans, s); i >= 0 {
+		s.of.scans, s.of.ranges = slices.Delete(s.of.scans, i, i+1), append(s.of.ranges, s.passed()...)
+	}
+}
+
+// passed returns the ranges up to the last key that has been read.
+func (s *Scan) passed() []kvclient.KeyRange {
+	switch {
+	case s.of.KeepsRows():
+		return nil
+	case s.ended:
+		return s.ranges
+	case s.last == nil:
+		return nil
+	}
+	last := kvclient.PointRange(s.last)
+	at := slices.IndexFunc(s.ranges, func(r kvclient.KeyRange) bool { return bytes.Compare(last.Start, r.End) < 0 })
+	if s.desc {
+		passed := slices.Clone(s.ranges[at:])
+		passed[0].Start = last.Start
+		return passed
+	}
+	passed := slices.Clone(s.ranges[:at+1])
+	passed[at].End = last.End
+	return passed
+}

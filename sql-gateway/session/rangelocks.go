@@ -1,0 +1,81 @@
+package session
+
+import (
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
+)
+
+// Search implements read.Session.
+func (r readSession) Search() *transaction.Search {
+	e := r.e
+	for e.owner != nil {
+		e = e.owner
+	}
+	return e.locking.Search
+}
+
+// BeforeLock implements read.Session.
+func (r readSession) BeforeLock(l *exec.RowLock) {
+	for _, t := range l.Tables {
+		r.Search().LockClause(t.Table, record.LockOf(l.Clause, r.e.s.vars), logical.Skips(l.Clause))
+	}
+}
+
+// IsTarget implements transaction.Session.
+func (e *execution) IsTarget(table int64) bool {
+	if insert, ok := e.syntax().(*ast.InsertStmt); ok {
+		g, err := e.planContext().Table(bind.InsertedTable(insert), privilege.Use{Need: account.Insert, Writes: true})
+		return err == nil && g.Table.ID == table // the statement reports the error
+	}
+	return slices.ContainsFunc(e.targets, func(t bind.DMLTable) bool { return t.Table.ID == table })
+}
+
+// sources returns which of its reads a statement with the given intent locks beside those of its targets and locking clauses.
+func (e *execution) sources(intent transaction.Intent) transaction.Sources {
+	switch stmt := e.syntax().(type) {
+	case *ast.InsertStmt:
+		if stmt.Select != nil {
+			return transaction.InsertSources
+		}
+	case *ast.UpdateStmt:
+		if !dml.Joins(stmt) {
+			return transaction.UpdateSources
+		}
+	}
+	if intent == transaction.Change || e.locksSubquery || e.s.txn.LocksReads() {
+		return transaction.AllSources
+	}
+	return transaction.NoSources
+}
+
+// declareLoaded makes searches wait for the rows of LOAD DATA in a pessimistic transaction.
+func (c *change) declareLoaded() error {
+	txn := c.env.Txn
+	err := txn.EachWrittenSince(c.undoTo, func(written [][]byte) error {
+		for _, key := range written {
+			txn.DeclareWrite(key)
+		}
+		return c.ctx.Err()
+	})
+	if err != nil {
+		return err
+	}
+	return c.lockIntents()
+}
+
+// lockIntents takes the intents that the transaction has not taken yet.
+func (e *execution) lockIntents() error {
+	e.SetWaiting(true)
+	defer e.SetWaiting(false)
+	return e.s.txn.LockIntents(e.ctx)
+}
