@@ -39,6 +39,11 @@ func (m RangeMode) Conflicts() (modes RangeMode) {
 	return modes
 }
 
+// IsPoint reports whether a range of user keys has only its start.
+func (r ReadRange) IsPoint() bool {
+	return len(r.End) == len(r.Start)+1 && r.End[len(r.Start)] == 0 && bytes.HasPrefix(r.End, r.Start)
+}
+
 // These mutations extend KvPessimisticLock for range locks. Stores that do not know them refuse the request. All mutations of a
 // request have the same operation, and ascending, disjoint and bounded ranges within its region; see RangeMutations.
 //

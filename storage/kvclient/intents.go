@@ -101,8 +101,8 @@ func (s *rangeLocks) dropUnwritten() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.pending = slices.DeleteFunc(s.pending, func(r storage.ReadRange) bool {
-		if keys := (KeyRange{r.Start, r.End}); !isPoint(keys) {
-			s.escalated[string(r.Start)] = s.t.HasWrites(keys)
+		if !r.IsPoint() {
+			s.escalated[string(r.Start)] = s.t.HasWrites(KeyRange{r.Start, r.End})
 			return !s.escalated[string(r.Start)]
 		}
 		return s.t.buf.get(r.Start) == nil

@@ -172,7 +172,7 @@ func (s *rangeLocks) noteStore(r *Region, unreplaced bool) {
 	}
 	if s.stopBeat == nil {
 		t, life := s.t, txnLifeMax
-		if t.single {
+		if t.pess == nil { // a bulk write is optimistic
 			life = bulkLifeMax
 		}
 		s.stopBeat = t.c.startHeartbeat(&heartbeat{startTS: t.startTS, renew: s.renew}, t.c.opts.Now().Sub(t.began), lockTTLMax, life)
@@ -276,7 +276,13 @@ func (s *rangeLocks) awaitKeys(ctx context.Context, bo *Backoff, keys [][]byte, 
 	}
 	s.requested.Store(true)
 	s.noteUnreplaced() // the keys may not get their locks
-	return s.newCall(storage.OpLockRanges, max(wait, 0)).all(ctx, bo, normalize(ranges))
+	err := s.newCall(storage.OpLockRanges, max(wait, 0)).all(ctx, bo, normalize(ranges))
+	if cycle, ok := errors.AsType[*DeadlockError](err); ok && s.t.pess == nil { // its callers know only conflicts
+		return &WriteConflictError{&kvrpcpb.WriteConflict{
+			StartTs: s.t.startTS, ConflictTs: cycle.Deadlock.GetLockTs(), Key: cycle.Deadlock.GetLockKey(),
+		}}
+	}
+	return err
 }
 
 // keysBehindRanges returns the keys of those locks that are range locks.

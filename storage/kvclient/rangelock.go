@@ -152,10 +152,6 @@ func (s *rangeLocks) unprotected(locks []RangeLock, ts uint64) (ranges []storage
 	return normalize(ranges)
 }
 
-func isPoint(r KeyRange) bool {
-	return len(r.End) == len(r.Start)+1 && r.End[len(r.Start)] == 0 && bytes.HasPrefix(r.End, r.Start)
-}
-
 // protect has Commit check ranges.
 func (s *rangeLocks) protect(ranges []storage.ReadRange) {
 	s.mu.Lock()

@@ -326,16 +326,25 @@ func (m *memoryLocks) between(region uint64, start, end []byte) (list []memoryLo
 	return list, r.term
 }
 
-// within lists the locks of a leadership in ascending, bounded ranges of encoded keys, in key order.
-func (m *memoryLocks) within(at leadership, ranges []storage.ReadRange) (list []memoryLock) {
+// within lists the locks of a leadership in ascending, bounded ranges of encoded keys, in key order. It may omit those of txn. If
+// points is set, each range has only its start.
+func (m *memoryLocks) within(at leadership, txn uint64, ranges []storage.ReadRange, points bool) (list []memoryLock) {
 	if m.known.Load() == 0 {
 		return nil
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r, _ := m.of(at)
-	if r == nil {
+	if r == nil || r.bytes == r.held[txn] {
 		return nil
+	}
+	if points {
+		for _, point := range ranges {
+			if l := r.locks[string(point.Start)]; l != nil {
+				list = append(list, memoryLock{point.Start, l})
+			}
+		}
+		return list
 	}
 	lower, upper := string(ranges[0].Start), string(ranges[len(ranges)-1].End)
 	for key, l := range r.locks {

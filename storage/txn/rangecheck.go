@@ -36,11 +36,6 @@ func encodeRanges(ranges []storage.ReadRange) []storage.ReadRange {
 	return encoded
 }
 
-// isPoint reports whether a range of user keys has only its start.
-func isPoint(r storage.ReadRange) bool {
-	return len(r.End) == len(r.Start)+1 && r.End[len(r.Start)] == 0 && bytes.HasPrefix(r.End, r.Start)
-}
-
 func intentsOn(keys [][]byte) []storage.ReadRange {
 	ranges := make([]storage.ReadRange, len(keys))
 	for i, key := range keys {
@@ -62,7 +57,8 @@ func (m *Manager) findKeyLocks(
 	ctx context.Context, at leadership, region storage.Region, txn uint64, ranges []storage.ReadRange,
 ) (storage.Snapshot, []blocker, error) {
 	s := keyLockSearch{txn: txn, encoded: encodeRanges(ranges)}
-	inMemory := m.memory.within(at, s.encoded) // before the snapshot, which then has the locks that were stored meanwhile
+	points := !slices.ContainsFunc(ranges, func(r storage.ReadRange) bool { return !r.IsPoint() })
+	inMemory := m.memory.within(at, txn, s.encoded, points) // before the snapshot, which then has the locks that were stored meanwhile
 	region.Term = at.term
 	snap, err := m.store.Snapshot(ctx, region, storage.ReadOptions{})
 	if err != nil {
@@ -78,7 +74,7 @@ func (m *Manager) findKeyLocks(
 	}
 	var uncertain []storage.ReadRange
 	for i, r := range ranges {
-		if !isPoint(r) || !snap.Absent(storage.CFLock, s.encoded[i].Start) {
+		if !r.IsPoint() || !snap.Absent(storage.CFLock, s.encoded[i].Start) {
 			uncertain = append(uncertain, s.encoded[i])
 		}
 	}
@@ -149,7 +145,7 @@ func (m *Manager) checkUnchanged(ctx context.Context, snap storage.Snapshot, txn
 	from, encoded := uint64(mvcc.TSMax), []byte(nil)
 	ranges = slices.DeleteFunc(slices.Clone(ranges), func(r storage.ReadRange) bool {
 		encoded = mvcc.AppendKey(encoded[:0], r.Start)
-		if r.TS == 0 || synced && isPoint(r) && m.unwritten(encoded, r.TS, syncedTS) {
+		if r.TS == 0 || synced && r.IsPoint() && m.unwritten(encoded, r.TS, syncedTS) {
 			return true
 		}
 		from = min(from, r.TS)

@@ -153,6 +153,16 @@ func (r *rangeRequest) await(ctx context.Context, timeout <-chan time.Time) (tim
 		r.report()
 	}
 	for {
+		if len(r.cycle) > 0 { // Events that are due already count in a fixed order, so that a simulation is repeatable.
+			if err := r.confirm(<-r.cycle); err != nil {
+				return false, err
+			}
+		}
+		select {
+		case <-timeout:
+			return true, nil
+		default:
+		}
 		select {
 		case <-r.waiter.woken:
 			return false, nil
@@ -161,8 +171,8 @@ func (r *rangeRequest) await(ctx context.Context, timeout <-chan time.Time) (tim
 		case <-report:
 			r.report()
 		case cycle := <-r.cycle:
-			if hasBlocker(r.blockers, cycle.Pb.LockTs) && r.yield == 0 {
-				return false, cycle
+			if err := r.confirm(cycle); err != nil {
+				return false, err
 			}
 		case <-timeout:
 			return true, nil
@@ -170,6 +180,14 @@ func (r *rangeRequest) await(ctx context.Context, timeout <-chan time.Time) (tim
 			return false, ctx.Err()
 		}
 	}
+}
+
+// confirm returns a deadlock unless the request's wait in it is over.
+func (r *rangeRequest) confirm(cycle *mvcc.DeadlockError) error {
+	if hasBlocker(r.blockers, cycle.Pb.LockTs) && r.yield == 0 {
+		return cycle
+	}
+	return nil
 }
 
 // withdrawReports ends the reported waits that are over.

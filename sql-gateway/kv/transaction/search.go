@@ -171,10 +171,12 @@ func (t *TableSearch) KeepsRows() bool { return t.lasting && t.s.how == awaitRan
 // LockFirst locks ranges before they are read, so that a long statement does not learn of a conflict when its work is done.
 func (t *TableSearch) LockFirst(ctx context.Context, ranges []kvclient.KeyRange) error {
 	s := t.s
-	if err := t.AddRanges(ctx, ranges...); err != nil || s.how != checkRanges {
-		return cmp.Or(err, s.LockRanges(ctx))
-	}
-	if !s.st.Rerunnable {
+	switch err := t.AddRanges(ctx, ranges...); {
+	case err != nil:
+		return err
+	case s.how != checkRanges:
+		return s.LockRanges(ctx)
+	case !s.st.Rerunnable:
 		return nil
 	}
 	err := s.locker.Lock(ctx, t.locksOn(nil, ranges), s.since, kvclient.ImpatientWait)
