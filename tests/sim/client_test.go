@@ -214,7 +214,7 @@ func (r *remote) KvScan(ctx context.Context, q *kvrpcpb.ScanRequest) (*kvrpcpb.S
 func (r *remote) KvPrewrite(ctx context.Context, q *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
 	if p := storage.PiggybackOf(ctx); p != nil && r.cl.c.omitted == commitFloor {
 		p.Floor = false
-	} else if p != nil && r.cl.c.omitted == storeValidation {
+	} else if p != nil && (r.cl.c.omitted == storeValidation || r.cl.c.omitted == rangeValidation) {
 		p.Reads = nil
 	}
 	return call(r, ctx, "prewrite", q, (*kvservice.Service).KvPrewrite)
@@ -237,6 +237,9 @@ func (r *remote) KvBatchRollback(ctx context.Context, q *kvrpcpb.BatchRollbackRe
 }
 
 func (r *remote) KvPessimisticLock(ctx context.Context, q *kvrpcpb.PessimisticLockRequest) (*kvrpcpb.PessimisticLockResponse, error) {
+	if r.cl.c.omitted == rangeValidation && q.Mutations[0].Op == storage.OpCheckRanges && q.ForUpdateTs != 0 {
+		return &kvrpcpb.PessimisticLockResponse{}, nil
+	}
 	return call(r, ctx, "lock", q, (*kvservice.Service).KvPessimisticLock)
 }
 

@@ -36,6 +36,7 @@ const (
 	readValidation  safetyCondition = "a speculative read is validated"
 	atomicParts     safetyCondition = "a part of a commit waits for the other parts"
 	storeValidation safetyCondition = "a store validates the reads"
+	rangeValidation safetyCondition = "a lost range is validated"
 	commitMap       safetyCondition = "a prepared version counts from its commit timestamp"
 )
 
@@ -48,7 +49,7 @@ func TestNodesNeedEachSafetyCondition(t *testing.T) {
 	const searched = 40
 	for condition, start := range map[safetyCondition]uint64{
 		barrierMaxTS: 1, barrierPending: 1, barrierPosition: 1, commitFloor: 1, followerSync: 21, readValidation: 2, atomicParts: 10,
-		storeValidation: 1, commitMap: 1,
+		storeValidation: 1, rangeValidation: 11, commitMap: 1,
 	} {
 		t.Run(string(condition), func(t *testing.T) {
 			run := runNodes
@@ -57,6 +58,8 @@ func TestNodesNeedEachSafetyCondition(t *testing.T) {
 				run = runMultiRegion
 			case storeValidation:
 				run = runValidatingStores
+			case rangeValidation:
+				run = runRangeLocks
 			case commitMap:
 				run = runPrepared
 			}

@@ -56,25 +56,23 @@ func runValidatingStores(w *raftsim.World, omitted safetyCondition) error {
 	if err != nil {
 		return err
 	}
-	w.Every(func() time.Duration { return time.Second }, func() {
+	return runSetsOn(c, true, c.gatherBesideOracle())
+}
+
+// gatherBesideOracle keeps the leaders and the timestamps on one machine, until the returned function is called.
+func (c *cluster) gatherBesideOracle() (calm func()) {
+	c.w.Every(func() time.Duration { return time.Second }, func() {
 		if led := c.Led(); len(led) > 0 {
 			hub, _ := c.Leader(led[0].Region.Id)
 			c.moveOracle(nil, hub.ID)
 		}
 	})
-	return runSetsOn(c, true, c.GatherLeaders(time.Second))
+	return c.GatherLeaders(time.Second)
 }
 
 func runSetsOn(c *cluster, serializable bool, calm func()) error {
 	sets := &setWorkload{workload: newWorkload(c), serializable: serializable}
-	sets.transact = sets.run
-	if err := sets.runChaos(calm, func() error { return nil }); err != nil {
-		return err
-	}
-	if sets.dependent == 0 {
-		return errors.New("no transaction that reads and writes has committed")
-	}
-	return listappend.CheckSerializable(sets.history)
+	return sets.check(sets.validating, calm)
 }
 
 // setWorkload has a range of keys behind the key of each list, so that regions split between them.
@@ -85,15 +83,27 @@ type setWorkload struct {
 	dependent    int // committed transactions that have read and written
 }
 
-func (wl *setWorkload) run(cl *client, rng *rand.Rand) {
-	out := listappend.Txn{Begin: wl.now(), Status: listappend.Aborted}
-	defer func() {
+// check runs transactions under chaos, and checks that their history is serializable.
+func (wl *setWorkload) check(transact func(context.Context, *client, *rand.Rand, *listappend.Txn), calm func()) error {
+	wl.transact = func(cl *client, rng *rand.Rand) {
+		out := listappend.Txn{Begin: wl.now(), Status: listappend.Aborted}
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		defer cancel()
+		transact(ctx, cl, rng, &out)
 		out.End = wl.now()
 		wl.history = append(wl.history, out)
 		wl.c.w.Note("%s: %v", cl.name, out)
-	}()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
+	}
+	if err := wl.runChaos(calm, func() error { return nil }); err != nil {
+		return err
+	}
+	if wl.dependent == 0 {
+		return errors.New("no transaction that reads and writes has committed")
+	}
+	return listappend.CheckSerializable(wl.history)
+}
+
+func (wl *setWorkload) validating(ctx context.Context, cl *client, rng *rand.Rand, out *listappend.Txn) {
 	txn, pessimistic, err := begin(ctx, cl, rng)
 	if err != nil {
 		return
@@ -126,6 +136,10 @@ func (wl *setWorkload) run(cl *client, rng *rand.Rand) {
 	}
 }
 
+func setRange(op listappend.Op) kvclient.KeyRange {
+	return kvclient.KeyRange{Start: []byte(op.Key), End: []byte(op.Key + "z")}
+}
+
 // stepOnSet scans a set or inserts into it.
 func stepOnSet(ctx context.Context, txn *kvclient.Txn, op listappend.Op, pessimistic, reverse bool) (values []int, err error) {
 	if op.Append != 0 {
@@ -135,7 +149,7 @@ func stepOnSet(ctx context.Context, txn *kvclient.Txn, op listappend.Op, pessimi
 		}
 		return nil, errors.Join(err, txn.Set(key, []byte(strconv.Itoa(op.Append))), txn.Flush(ctx))
 	}
-	it := txn.Scan(ctx, kvclient.KeyRange{Start: []byte(op.Key), End: []byte(op.Key + "z")}, reverse)
+	it := txn.Scan(ctx, setRange(op), reverse)
 	defer it.Close()
 	for {
 		_, val, ok, err := it.Next()

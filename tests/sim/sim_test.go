@@ -71,6 +71,7 @@ func TestSameSeedSameRun(t *testing.T) {
 		"nodes":        func(w *raftsim.World) error { return runNodes(w, "") },
 		"multi-region": func(w *raftsim.World) error { return runMultiRegion(w, "") },
 		"serializable": func(w *raftsim.World) error { return runSets(w, true) },
+		"range locks":  func(w *raftsim.World) error { return runRangeLocks(w, "") },
 		"columns":      func(w *raftsim.World) error { return runColumns(t, w) },
 	} {
 		for n := range *same {

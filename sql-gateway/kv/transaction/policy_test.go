@@ -50,3 +50,16 @@ func TestPolicy(t *testing.T) {
 		}
 	}
 }
+
+func TestRangeLockPolicy(t *testing.T) {
+	for in, want := range map[situation]rangeLock{
+		{pessimistic: true, intent: Change}:                                         noRanges,
+		{ranges: true, pessimistic: true, intent: Query}:                            noRanges,
+		{ranges: true, intent: Change}:                                              checkRanges,
+		{ranges: true, pessimistic: true, intent: Change, level: readCommitted}:     awaitRanges,
+		{ranges: true, pessimistic: true, intent: LockingRead}:                      lockRanges,
+		{ranges: true, pessimistic: true, intent: LockingRead, level: serializable}: lockRanges,
+	} {
+		assert.Equal(t, want, in.rangeLock(), "%+v", in)
+	}
+}

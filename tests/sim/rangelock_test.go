@@ -1,0 +1,110 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/scree-db/scree/raftstore/raftsim"
+	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/listappend"
+)
+
+// TestRangeLocks runs the workload of TestSerializable with range locks instead of validated reads. Failures, splits, merges and
+// changes of leaders lose many of the locks.
+func TestRangeLocks(t *testing.T) {
+	eachOfSeeds(t, max(*seeds/4, 1), func(w *raftsim.World) error { return runRangeLocks(w, "") })
+}
+
+// runRangeLocks lets the leaders gather in half of the seeds, so that stores check the ranges in a one-phase commit.
+func runRangeLocks(w *raftsim.World, omitted safetyCondition) error {
+	c, err := newCluster(w, size{machines: 3, joined: 3, replicas: 3, regions: 6, omitted: omitted})
+	if err != nil {
+		return err
+	}
+	calm := func() {}
+	if w.Rand().IntN(2) == 0 {
+		calm = c.gatherBesideOracle()
+	}
+	sets := &setWorkload{workload: newWorkload(c)}
+	return sets.check(sets.lockingRanges, calm)
+}
+
+// lockingRanges is a transaction that protects its scans as SQL statements do. An optimistic one only has them checked at commit.
+func (wl *setWorkload) lockingRanges(ctx context.Context, cl *client, rng *rand.Rand, out *listappend.Txn) {
+	txn, pessimistic, err := begin(ctx, cl, rng)
+	if err != nil {
+		return
+	}
+	defer txn.Rollback()
+	reads, inserts := rng.IntN(3), rng.IntN(3)
+	if !pessimistic && wl.c.omitted == rangeValidation {
+		reads = 0 // only a lost lock can then cause an anomaly
+	}
+	for i := range reads + inserts {
+		op := listappend.Op{Key: list(rng.IntN(lists)) + "/"}
+		wl.tasks.Sleep(ctx, time.Duration(rng.Int64N(int64(200*time.Millisecond)))) // lets transactions and faults interleave
+		if i < reads {
+			op.Read, err = lockSet(ctx, txn, op, pessimistic, rng)
+		} else {
+			wl.values++
+			op.Append = wl.values
+			err = insertIntoSet(ctx, txn, op, pessimistic, rng)
+		}
+		if err != nil {
+			return
+		}
+		out.Ops = append(out.Ops, op)
+	}
+	if out.Status = status(txn.Commit(ctx)); out.Status == listappend.Committed && reads > 0 && inserts > 0 {
+		wl.dependent++
+	}
+}
+
+// lockSet scans a set and protects its range.
+func lockSet(ctx context.Context, txn *kvclient.Txn, op listappend.Op, pessimistic bool, rng *rand.Rand) ([]int, error) {
+	if err := txn.EnsureSnapshot(ctx); err != nil {
+		return nil, err
+	}
+	locks := []kvclient.RangeLock{{KeyRange: setRange(op), Exclusive: rng.IntN(2) == 0}}
+	locker := txn.RangeLocker()
+	defer locker.Close()
+	for {
+		values, err := stepOnSet(ctx, txn, op, pessimistic, false)
+		if err != nil {
+			return nil, err
+		}
+		if !pessimistic {
+			txn.ProtectRanges(locks, txn.ReadTS())
+			return values, nil
+		}
+		if err = locker.Lock(ctx, locks, txn.ReadTS(), time.Second); !errors.As(err, new(*kvclient.WriteConflictError)) {
+			return values, err
+		}
+		if err := txn.ReadNewest(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// insertIntoSet writes a key like a row, or like an index entry with an intent that is taken now or in the background.
+func insertIntoSet(ctx context.Context, txn *kvclient.Txn, op listappend.Op, pessimistic bool, rng *rand.Rand) error {
+	if !pessimistic || rng.IntN(2) == 0 {
+		_, err := stepOnSet(ctx, txn, op, pessimistic, false)
+		return err
+	}
+	key := fmt.Appendf(nil, "%s%d", op.Key, op.Append)
+	row := append([]byte("row/"), key...)
+	if err := errors.Join(txn.Lock(ctx, [][]byte{row}, time.Second), txn.Set(key, []byte(strconv.Itoa(op.Append)))); err != nil {
+		return err
+	}
+	if txn.DeclareWrite(key); rng.IntN(2) == 0 {
+		return txn.LockIntents(ctx, time.Second, nil)
+	}
+	txn.LockIntentsLater()
+	return nil
+}
