@@ -135,21 +135,34 @@ func (t *Txn) HoldsSince(key []byte, ts uint64) bool {
 func (s *rangeLocks) unprotected(locks []RangeLock, ts uint64) (ranges []storage.ReadRange) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	size := s.bytes
+	size, escalated := s.bytes, []storage.ReadRange(nil)
 	for _, l := range locks {
 		if invariants.Enabled && (len(l.End) == 0 || ts == 0) {
 			invariants.Failf("the range lock from key %x has no end or no timestamp", l.Start)
-		}
-		if size += rangeBytes(l.KeyRange); size > rangeBytesMax {
-			l.KeyRange = escalate(l.KeyRange)
 		}
 		r := storage.ReadRange{Start: bytes.Clone(l.Start), End: bytes.Clone(l.End), Mode: storage.RangeShared, TS: ts}
 		if l.Exclusive {
 			r.Mode = storage.RangeExclusive
 		}
-		ranges = s.outside(ranges, r, func(held rangeState) bool { return held.mode >= r.Mode && held.ts <= r.TS })
+		n := len(ranges)
+		if ranges = s.outside(ranges, r, suffices(r)); len(ranges) == n {
+			continue
+		}
+		if size += rangeBytes(l.KeyRange); size > rangeBytesMax {
+			whole := escalate(KeyRange{r.Start, r.End})
+			r.Start, r.End = whole.Start, whole.End
+			ranges, escalated = ranges[:n], append(escalated, r)
+		}
+	}
+	for _, r := range normalize(escalated) { // once for each index, because it visits all ranges there
+		ranges = s.outside(ranges, r, suffices(r))
 	}
 	return normalize(ranges)
+}
+
+// suffices returns a test of whether a protected range makes r needless.
+func suffices(r storage.ReadRange) func(rangeState) bool {
+	return func(held rangeState) bool { return held.mode >= r.Mode && held.ts <= r.TS }
 }
 
 // protect has Commit check ranges.

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/google/btree"
+
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -43,6 +45,7 @@ type regionLocks struct {
 	bytes   int64
 	held    map[uint64]int64      // bytes by the transaction's start timestamp; shared locks are nobody's
 	locks   map[string]*mvcc.Lock // by encoded key; never changed in place
+	order   *btree.BTreeG[string] // the keys of locks; nil until a search of ranges meets many, and again when there are none
 }
 
 // regionLocksMax is the memory that the locks of one region may take, by memoryLockBytes: some 45,000 locks, which are stored in a
@@ -118,12 +121,18 @@ func (m *memoryLocks) drop(region uint64, r *regionLocks) {
 }
 
 func (m *memoryLocks) add(r *regionLocks, key string, l *mvcc.Lock) {
-	r.locks[key] = l
+	if r.locks[key] = l; r.order != nil {
+		r.order.ReplaceOrInsert(key)
+	}
 	m.account(r, l, memoryLockBytes(key, l))
 }
 
 func (m *memoryLocks) remove(r *regionLocks, key string, l *mvcc.Lock) {
-	delete(r.locks, key)
+	if delete(r.locks, key); len(r.locks) == 0 {
+		r.order = nil
+	} else if r.order != nil {
+		r.order.Delete(key)
+	}
 	m.account(r, l, -memoryLockBytes(key, l))
 }
 
@@ -326,9 +335,11 @@ func (m *memoryLocks) between(region uint64, start, end []byte) (list []memoryLo
 	return list, r.term
 }
 
-// within lists the locks of a leadership in ascending, bounded ranges of encoded keys, in key order. It may omit those of txn. If
-// points is set, each range has only its start.
-func (m *memoryLocks) within(at leadership, txn uint64, ranges []storage.ReadRange, points bool) (list []memoryLock) {
+// unorderedLocksMax is the number of locks in a region up to which a search of ranges looks at all of them.
+const unorderedLocksMax = 128
+
+// within lists the locks of a leadership in ascending, bounded ranges of encoded keys, in key order. It may omit those of txn.
+func (m *memoryLocks) within(at leadership, txn uint64, ranges []storage.ReadRange) (list []memoryLock) {
 	if m.known.Load() == 0 {
 		return nil
 	}
@@ -338,21 +349,27 @@ func (m *memoryLocks) within(at leadership, txn uint64, ranges []storage.ReadRan
 	if r == nil || r.bytes == r.held[txn] {
 		return nil
 	}
-	if points {
-		for _, point := range ranges {
-			if l := r.locks[string(point.Start)]; l != nil {
-				list = append(list, memoryLock{point.Start, l})
+	if r.order == nil && len(r.locks) <= unorderedLocksMax {
+		for key, l := range r.locks {
+			if rangeOf(ranges, []byte(key)) != nil {
+				list = append(list, memoryLock{[]byte(key), l})
 			}
 		}
+		sortLocks(list)
 		return list
 	}
-	lower, upper := string(ranges[0].Start), string(ranges[len(ranges)-1].End)
-	for key, l := range r.locks {
-		if lower <= key && key < upper && rangeOf(ranges, []byte(key)) != nil {
-			list = append(list, memoryLock{[]byte(key), l})
+	if r.order == nil {
+		r.order = btree.NewOrderedG[string](32)
+		for key := range r.locks {
+			r.order.ReplaceOrInsert(key)
 		}
 	}
-	sortLocks(list)
+	for _, in := range ranges {
+		r.order.AscendRange(string(in.Start), string(in.End), func(key string) bool {
+			list = append(list, memoryLock{[]byte(key), r.locks[key]})
+			return true
+		})
+	}
 	return list
 }
 

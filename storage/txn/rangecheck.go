@@ -57,8 +57,7 @@ func (m *Manager) findKeyLocks(
 	ctx context.Context, at leadership, region storage.Region, txn uint64, ranges []storage.ReadRange,
 ) (storage.Snapshot, []blocker, error) {
 	s := keyLockSearch{txn: txn, encoded: encodeRanges(ranges)}
-	points := !slices.ContainsFunc(ranges, func(r storage.ReadRange) bool { return !r.IsPoint() })
-	inMemory := m.memory.within(at, txn, s.encoded, points) // before the snapshot, which then has the locks that were stored meanwhile
+	inMemory := m.memory.within(at, txn, s.encoded) // before the snapshot, which then has the locks that were stored meanwhile
 	region.Term = at.term
 	snap, err := m.store.Snapshot(ctx, region, storage.ReadOptions{})
 	if err != nil {

@@ -2,6 +2,7 @@ package txn
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -154,4 +155,18 @@ func FuzzParseRanges(f *testing.F) {
 		require.Less(t, string(ranges[0].Start), string(ranges[0].End))
 		require.LessOrEqual(t, string(ranges[0].End), string(ranges[1].Start))
 	})
+}
+
+// TestRangeRequestAmongManyLocks covers the ordered index of a region's locks, which has to follow their changes.
+func TestRangeRequestAmongManyLocks(t *testing.T) {
+	_, w := newLedStore(t)
+	for i := range 2 * unorderedLocksMax {
+		require.Nil(t, w.lock(10, -1, fmt.Sprintf("k%03d", 2*i)))
+	}
+	require.Equal(t, "k010", string(w.checkRange(20, "k009", "k011").GetLocked().GetKey()))
+	require.Nil(t, w.checkRange(20, "k011", "k012"))
+	w.unlockNow(10, "k010")
+	require.Nil(t, w.lock(30, -1, "k011"))
+	require.Nil(t, w.checkRange(20, "k009", "k011"))
+	require.Equal(t, "k011", string(w.checkRange(20, "k011", "k012").GetLocked().GetKey()))
 }

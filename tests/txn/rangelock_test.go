@@ -233,11 +233,13 @@ func TestRangeLocksEscalate(t *testing.T) {
 	}
 	txn := holding(t, c, shared(entry(1, 0), entry(1, 1)))
 	require.True(t, free(t, c, entry(1, 1)))
-	var locks []kvclient.RangeLock
-	for i := 2; i < 120_000; i += 2 {
-		locks = append(locks, shared(entry(1, i), entry(1, i+1)))
+	for from := 0; from < 400_000; from += 10_000 { // if each later range visited all earlier ones, this would not end
+		var locks []kvclient.RangeLock
+		for i := from; i < from+10_000; i += 2 {
+			locks = append(locks, shared(entry(1, i), entry(1, i+1)))
+		}
+		require.NoError(t, lockRanges(txn, kvclient.NoWait, locks...))
 	}
-	require.NoError(t, lockRanges(txn, kvclient.NoWait, locks...))
 	require.False(t, free(t, c, entry(1, 1)))
 	require.True(t, free(t, c, entry(2, 0)))
 	require.NoError(t, txn.Commit(context.Background()))
