@@ -85,17 +85,23 @@ func (e tableMaintenance) Row(ctx context.Context, t *schema.Table, query string
 	hints := e.s.applyHints(ctx, &statement{node: node})
 	defer hints.restore()
 	with := e.planContext()
-	with.LocksReads = false // it runs outside of lockRows
+	with.LocksReads = false // it locks at most its ranges
 	with.Schema, with.Authorizer = resolvedTable{tables{e.execution}, t}, trustedTables{statementAuthorizer{e.execution}}
 	p, err := e.optimize(with, node)
 	if err != nil {
 		return nil, err
 	}
-	op, err := p.open(e.execution)
+	res := &result{columns: p.columns}
+	if stmt, ok := e.node.(*dialect.TableStmt); ok && stmt.Op == "checksum" && with.RangeLocks && e.s.txn.LocksReads() {
+		res, err = e.lockingRead(p)
+		e.txn.EndStatement() // all rows have been read
+	} else {
+		res.rows, err = p.open(e.execution)
+	}
 	if err != nil {
 		return nil, err
 	}
-	row, err := onlyRow(ctx, &result{columns: p.columns, rows: op})
+	row, err := onlyRow(ctx, res)
 	texts := make([]string, len(row))
 	for i, d := range row {
 		texts[i] = string(d.AppendText(nil, p.columns[i].Type))

@@ -99,12 +99,12 @@ func (s *Search) table(id int64) *TableSearch {
 	st, target := s.st, s.st.IsTarget(id)
 	*t = TableSearch{s: s, id: id, lock: record.Lock{Wait: st.Lock.Wait, Shared: !target}}
 	t.rows = record.KeysIn(t.rowRoom[:])
-	switch committed := s.how == awaitRanges; {
+	switch {
 	case schema.IsTemporary(id):
 		t.ignored = true
 	case target:
-		t.passesLocked = committed && st.Sources == UpdateSources
-	case committed:
+		t.passesLocked = s.how == awaitRanges && st.Sources == UpdateSources
+	case st.Txn.keepsRows:
 		t.ignored, t.lasting = st.Sources < AllSources, true
 	default:
 		t.ignored = st.Sources == NoSources

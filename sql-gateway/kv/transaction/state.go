@@ -178,6 +178,7 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string, mayDefer
 	s.txn = &Transaction{
 		Txn: kv, Pessimistic: mode == Pessimistic, since: time.Now(), known: known, ranges: ranges,
 		readCommitted: s.MultiStatement() && mode == Pessimistic && readsCommitted(isolation),
+		keepsRows:     readsCommitted(isolation),
 	}
 	return s.txn, nil
 }
@@ -277,7 +278,7 @@ func (s *State) Commit(ctx context.Context) error {
 		txn.Txn.Rollback()
 	} else if err := commit(ctx, txn); err != nil {
 		s.recordEnd(txn, insight.Abort)
-		return s.commitFailed(ctx, txn.Txn, txn.commitError(err))
+		return s.commitFailed(ctx, txn.Txn, txn.commitError(ctx, err))
 	}
 	s.recordEnd(txn, insight.Commit)
 	if len(txn.rows) > 0 {

@@ -1,6 +1,7 @@
 package transaction
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -40,6 +41,7 @@ type Transaction struct {
 	// readCommitted is true if each statement reads the data committed when it starts. It is set only for pessimistic transactions.
 	readCommitted bool
 	ranges        bool             // it uses range locks
+	keepsRows     bool             // its isolation level is READ COMMITTED, even if it is an autocommit statement
 	fixed         atomic.Bool      // the client depends on the snapshot; see RecordRead
 	known         *schema.Snapshot // a schema that is not newer than the snapshot; see Knows
 	overtaken     overtakenRows
@@ -76,6 +78,8 @@ func (s *State) LockError(ctx context.Context, err error) error {
 		return nil
 	case errors.As(err, new(*kvclient.LockTimeoutError)):
 		return sqlerr.New(mysql.ErrLockWaitTimeout)
+	case txn == nil: // a nested statement has rolled it back
+		return err
 	case Aborts(err) && s.MultiStatement():
 		s.Rollback()
 	}
@@ -90,16 +94,20 @@ func (t *Transaction) lostLock(err error) error {
 	return &kvclient.SerializationError{}
 }
 
-// commitError gives the failed COMMIT of a pessimistic transaction with range locks the errors of MySQL.
-func (t *Transaction) commitError(err error) error {
+// commitError returns the error of a failed COMMIT. With range locks, a pessimistic transaction reports all conflicts as error 1213,
+// because 1205 would tell the client that it is still open. The duplicate key of an optimistic one may follow from an outdated read.
+func (t *Transaction) commitError(ctx context.Context, err error) error {
 	if !t.DeclaresWrites() {
+		if t.ranges && errors.As(err, new(*kvclient.KeyExistsError)) {
+			return cmp.Or(t.CheckRanges(ctx), err)
+		}
 		return err
 	}
 	if conflict, ok := errors.AsType[*kvclient.WriteConflictError](err); ok {
 		return &kvclient.SerializationError{Key: conflict.Conflict.GetKey()}
 	}
-	if errors.As(err, new(*kvclient.LockTimeoutError)) {
-		return sqlerr.New(mysql.ErrLockWaitTimeout)
+	if blocked, ok := errors.AsType[*kvclient.LockTimeoutError](err); ok {
+		return &kvclient.SerializationError{Key: blocked.Lock.GetKey()}
 	}
 	return t.lostLock(err)
 }
