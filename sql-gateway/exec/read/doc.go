@@ -1,7 +1,8 @@
 // Package read supplies stored rows to the operators of a statement's plan. It lies between the planner and package distsql.
 //
 // A Reader is the exec.Runtime of one statement. It opens the transaction at the first read, chooses replicas, and waits for
-// admission. Records serves the cached plans that know their keys and need no operators.
+// admission. Records serves the cached plans that know their keys and need no operators. A statement with range locks collects
+// each read first (search.go).
 //
 // A scan sees the snapshot under an overlay (overlay.go), which has two layers:
 //
