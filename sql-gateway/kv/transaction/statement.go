@@ -256,7 +256,8 @@ func (s *Statement) recordsOfEntries(ctx context.Context, t *schema.Table, entri
 		if err != nil {
 			return nil, err
 		}
-		for ; len(entries) > 0 && !bytes.Equal(entries[0], entry); entries = entries[1:] { // no record stands for an absent entry
+		// No record stands for an absent entry.
+		for ; len(entries) > 0 && (!ok || !bytes.Equal(entries[0], entry)); entries = entries[1:] {
 			s.searchOfQuery(t).AddRow(entries[0])
 		}
 		if !ok {
