@@ -3,6 +3,7 @@ package kvclient
 import (
 	"bytes"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
@@ -148,6 +149,25 @@ func (b *bulk) batchGet(ctx context.Context, keys [][]byte, found map[string][]b
 	return rest, nil
 }
 
+// commit is Txn.Commit after a flush.
+func (b *bulk) commit(ctx context.Context) error {
+	defer b.stop()
+	err := b.t.newCommitter().run(ctx, b)
+	if err != nil && !errors.As(err, new(*UndeterminedError)) {
+		b.abort()
+	}
+	return err
+}
+
+// abort rolls back the primary now, unless that would take long. Until then, other transactions take all locks for live ones.
+func (b *bulk) abort() {
+	if c := b.t.c; b.primary != nil {
+		ctx, cancel := context.WithTimeout(c.ctx, c.stretch(releaseMax))
+		defer cancel()
+		_ = c.sendKeys(ctx, c.newBackoff(releaseMax), [][]byte{b.primary}, rollbackRequest(b.t.startTS)) // removeLocks repeats it
+	}
+}
+
 // prewrite implements mutationSource. It flushes the last generation.
 func (b *bulk) prewrite(ctx context.Context, cm *committer) error {
 	err := b.t.Flush(ctx)
@@ -181,6 +201,7 @@ func (b *bulk) rollback() {
 		_ = b.await() // what has come of it does not matter any more
 	}
 	b.stop()
+	b.abort()
 	if b.primary != nil {
 		b.t.c.cleanUp(b.t.startTS, b.removeLocks)
 	}

@@ -48,6 +48,7 @@ type committer struct {
 	// blockedMax is how long a prewrite waits for the locks of other transactions.
 	blockedMax time.Duration
 	yields     bool // see Txn.Yield
+	impatient  bool // see Txn.Impatient
 	opts       *TxnOptions
 	// wantsBarrier asks for a read barrier at the unused timestamp, because the next transaction may speculate too.
 	wantsBarrier bool
@@ -66,6 +67,8 @@ type committer struct {
 	// storeValidates is like onePC, for a transaction that would take two phases; see storevalidation.go. It changes only while no
 	// request is in flight.
 	storeValidates bool
+	// unsent is set if the transaction has failed before its first prewrite, so that there is nothing to roll back.
+	unsent bool
 
 	// mu guards the rest while requests are in flight.
 	mu    sync.Mutex
@@ -149,8 +152,7 @@ func (t *Txn) Commit(ctx context.Context) error {
 	t.ended = true
 	switch {
 	case t.Flushed():
-		defer t.bulk.stop()
-		return t.newCommitter().run(ctx, t.bulk)
+		return t.bulk.commit(ctx)
 	case t.buf.writes():
 		return t.commitBuffer(ctx)
 	}
@@ -168,7 +170,7 @@ func (t *Txn) newCommitter() *committer {
 		cm.floor = t.SnapshotTS()
 	}
 	if t.impatient {
-		cm.blockedMax = ImpatientWait
+		cm.blockedMax, cm.impatient = ImpatientWait, true
 	}
 	if p := t.pess; p != nil {
 		cm.forUpdateTS = p.forUpdateTS
@@ -196,7 +198,7 @@ func (cm *committer) run(ctx context.Context, source mutationSource) error {
 		cm.rangeLocks.releaseCommitted(cm.onePCStore)
 	}
 	switch {
-	case undetermined:
+	case undetermined, cm.unsent:
 	case err != nil:
 		source.inBackground(cm, func(ctx context.Context) error { return cm.rollbackLocks(ctx, source) })
 	case cm.onePCTS == 0 && (cm.locks > 1 || cm.locks == 1 && cm.async):

@@ -28,6 +28,9 @@ func (m memorySource) prewrite(ctx context.Context, cm *committer) error {
 	bo := cm.c.newBackoff(cm.c.opts.WriteBudget)
 	batches, err := cm.c.cut(ctx, bo, cm.buf, cm.items)
 	if err == nil {
+		err = cm.probe(ctx, bo, batches)
+	}
+	if err == nil {
 		err = cm.chooseFloor(ctx, batches)
 	}
 	if err == nil {

@@ -20,6 +20,7 @@ type slowStore struct {
 	*stubCluster
 	lock       func(ttl time.Duration) *kvrpcpb.KeyError
 	beat       func(ttl time.Duration) (*kvrpcpb.KeyError, error)
+	stuck      bool        // resolving single keys never ends either
 	background atomic.Bool // the locks are being resolved at low priority
 }
 
@@ -60,7 +61,7 @@ func (s *slowStore) KvCheckTxnStatus(context.Context, *kvrpcpb.CheckTxnStatusReq
 }
 
 func (s *slowStore) KvResolveLock(ctx context.Context, r *kvrpcpb.ResolveLockRequest) (*kvrpcpb.ResolveLockResponse, error) {
-	if low := r.Context.Priority == kvrpcpb.CommandPri_Low; low || len(r.Keys) > 0 {
+	if low := r.Context.Priority == kvrpcpb.CommandPri_Low; low || len(r.Keys) > 0 && !s.stuck {
 		s.background.Store(low)
 		return &kvrpcpb.ResolveLockResponse{}, nil
 	}
@@ -107,7 +108,7 @@ func TestResolvingEndsAtLockTimeout(t *testing.T) {
 		{false, 0, 40 * time.Second},
 	} {
 		withSlowStore(t, 1, func(t *testing.T, s *slowStore, c *Client) {
-			s.lock = func(time.Duration) *kvrpcpb.KeyError { return foreignLock }
+			s.lock, s.stuck = func(time.Duration) *kvrpcpb.KeyError { return foreignLock }, true
 			begin := time.Now()
 			err := lockOrCommit(t.Context(), c, test.pessimistic, test.wait)
 			if test.wait == NoWait {

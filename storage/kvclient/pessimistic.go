@@ -435,6 +435,10 @@ func (l *lockCall) blocked(ctx context.Context, bo *Backoff, b batch, locks []*k
 	}
 	var alive bool
 	err := c.resolveBy(ctx, deadline, func(ctx context.Context) (err error) {
+		others := slices.DeleteFunc(slices.Clone(b.keys), func(key []byte) bool { return bytes.Equal(key, locks[0].Key) })
+		if finished, err := c.resolver.finishFew(ctx, bo, locks, others); finished || err != nil {
+			return err
+		}
 		if _, alive, err = c.resolver.resolve(ctx, bo, 0, locks, true); err != nil || alive {
 			return err
 		}

@@ -370,6 +370,9 @@ func (c *Client) resolveForWrite(ctx context.Context, bo *Backoff, locks []*kvrp
 	}
 	var wait bool
 	err := c.resolveBy(ctx, deadline, func(ctx context.Context) (err error) {
+		if finished, err := c.resolver.finishFew(ctx, bo, locks, nil); finished || err != nil {
+			return err
+		}
 		_, wait, err = c.resolver.resolve(ctx, bo, 0, locks, true)
 		return err
 	})

@@ -144,6 +144,9 @@ func (call rangeCall) resolve(ctx context.Context, bo *Backoff, locks []*kvrpcpb
 		}
 	}
 	err = c.resolveBy(ctx, deadline, func(ctx context.Context) (err error) {
+		if finished, err := c.resolver.finishFew(ctx, bo, locks, nil); finished || err != nil {
+			return err
+		}
 		_, alive, err = c.resolver.resolve(ctx, bo, 0, locks, true)
 		return err
 	})

@@ -1,0 +1,38 @@
+package kvclient
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+)
+
+// probe looks for locks in the way of a huge impatient transaction before its prewrite, and fails like that. One locked key would
+// otherwise cost the prewrite and the rollback of all others, and the next attempt would wait for that rollback.
+func (cm *committer) probe(ctx context.Context, bo *Backoff, batches []itemBatch) error {
+	if !cm.impatient || cm.forUpdateTS != 0 || cm.keys < hugeTxn {
+		return nil
+	}
+	err := cm.c.sendBatches(ctx, bo, batches, cm.probeBatch)
+	cm.unsent = err != nil
+	return err
+}
+
+// probeBatch examines only the first locks in the span of a batch. The prewrite finds any others.
+func (cm *committer) probeBatch(ctx context.Context, bo *Backoff, b itemBatch) error {
+	var span KeyRange
+	span.extend(cm.buf.entries[b.items[0]].key, cm.buf.entries[b.items[len(b.items)-1]].key)
+	for since := cm.c.opts.Now(); ; {
+		found, _, err := cm.c.scanLocks(ctx, cm.c.newBackoff(cm.blockedMax), math.MaxUint64, span)
+		locks := slices.DeleteFunc(eachHolder(found), func(l *kvrpcpb.LockInfo) bool {
+			return l.LockVersion == cm.startTS || cm.buf.get(l.Key) == nil
+		})
+		if err != nil || len(locks) == 0 {
+			return ctx.Err() // the prewrite retries or reports other errors
+		}
+		if err := cm.c.resolveForWrite(ctx, bo, locks, since, cm.blockedMax); err != nil {
+			return err
+		}
+	}
+}
