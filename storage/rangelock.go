@@ -60,10 +60,13 @@ const (
 	// good. Both ignore the region and the ranges.
 	OpRenewRanges
 	OpReleaseRanges
+	// OpListRanges returns a page of the granted locks within its first range as errors; see HeldRange. They are ordered by
+	// transaction and key, and begin at the key primary_lock of the transaction start_version. The last page is empty.
+	OpListRanges
 )
 
 // IsRangeOp reports whether op is an operation on range locks.
-func IsRangeOp(op kvrpcpb.Op) bool { return op >= OpLockRanges && op <= OpReleaseRanges }
+func IsRangeOp(op kvrpcpb.Op) bool { return op >= OpLockRanges && op <= OpListRanges }
 
 // rangeHeaderLen is the length of the mode and the timestamp, which precede the end of a range in a mutation's value.
 const rangeHeaderLen = 1 + 8

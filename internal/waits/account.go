@@ -143,7 +143,7 @@ func (a *Account) greatestOpen() State { return State(bits.Len16(a.openSet >> 1)
 
 func (a *Account) state() State {
 	s := a.greatestOpen()
-	if s == Store && a.queued {
+	if (s == Store || s == Commit) && a.queued {
 		return RowLock
 	}
 	return s

@@ -55,9 +55,11 @@ func (p *Process) session() Session {
 	}
 }
 
+// statementMax is the length of a statement in a history.Holder.
+const statementMax = 500
+
 // AsHolder describes the session as the holder of a lock.
 func (s *Session) AsHolder() history.Holder {
-	const statementMax = 500
 	h := history.Holder{Connection: s.ID, User: s.User, Statement: history.Clip(s.Shape.Text, statementMax), State: history.Idle}
 	if s.Running {
 		h.State = s.State.String()
@@ -110,6 +112,7 @@ func (p *Process) describeWaits(out *infoschema.Process) {
 		return
 	}
 	s := p.session()
+	out.LockStatement = s.LockStatement
 	if out.AsHolder = s.AsHolder(); s.Running {
 		out.Waits = p.Waits.Times()
 	}

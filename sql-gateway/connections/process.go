@@ -43,6 +43,7 @@ type Process struct {
 	running   *atomic.Int64           // counts this process while cancel is set; nil unless it is a client's
 	shape     *history.Shape          // of the running or last statement; nil if that is not recorded
 	blockers  blockers                // of the same
+	locks     lockLog                 // of the open or last transaction
 }
 
 // Statement describes a running statement for the process list.

@@ -20,7 +20,8 @@ func runAll(t *testing.T, conn *sql.Conn, statements ...string) {
 func whileBlocked(t *testing.T, root, waiter *sql.Conn, text string, holder *sql.Conn, release string) {
 	t.Helper()
 	seen := fmt.Sprintf(`select count(*) from performance_schema.session_waits
-		where thread_id = %s and blocker_conn_id = %s and blocker_state = 'idle'`,
+		where thread_id = %s and blocker_conn_id = %s and blocker_state = 'idle'
+		and (state <> 'row lock' or blocker_lock_statement is not null)`,
 		queryString(t, waiter, "select connection_id()"), queryString(t, root, "select @holder"))
 	done := make(chan error, 1)
 	go func() { done <- tryExec(t, waiter, text) }()
@@ -40,14 +41,15 @@ func TestLockWaitsNameTheHolder(t *testing.T) {
 		"grant select (n) on test.t to watcher", "set time_zone = 'Asia/Kolkata'")
 	holder, app := mustLogin(t, first, "batch", "", "test"), mustLogin(t, second, "app", "", "test")
 	runAll(t, root, "set @holder = "+queryString(t, holder, "select connection_id()"))
-	runAll(t, holder, "begin", "update t set n = 4711")
+	runAll(t, holder, "begin", "update t set n = 4711", "select 1")
 	whileBlocked(t, root, app, "delete from t where id = 'ann'", holder, "commit")
 	runAll(t, holder, "insert into t values ('Ann', 0)")
 
-	const blocker = "select coalesce(max(concat_ws('|', blocker_user, blocker_statement, locked_table, locked_row)), 'none') " +
-		"from information_schema."
+	const blocker = "select coalesce(max(concat_ws('|', blocker_user, blocker_statement, locked_table, locked_row, " +
+		"blocker_lock_statement)), 'none') from information_schema."
 	for user, want := range map[string]string{
-		"root": "batch|update `t` set `n` = ?|t|'Ann'", "watcher": "batch|update `t` set `n` = ?|t", "app": "t|'Ann'", "guest": "none",
+		"root": "batch|select ?|t|'Ann'|update `t` set `n` = ?", "watcher": "batch|select ?|t|update `t` set `n` = ?",
+		"app": "t|'Ann'", "guest": "none",
 	} {
 		for table, at := range map[string]*Server{"slow_query": second, "cluster_slow_query": first, "cluster_session_history": second} {
 			require.Equal(t, want, queryString(t, mustLogin(t, at, user, "", ""), blocker+table+" where blocker_conn_id"), user+" "+table)

@@ -31,6 +31,7 @@ const intentDelay = 2 * time.Millisecond
 // DeclareWrite notes that a pessimistic transaction has written a key that it does not lock. LockIntents takes an intent on it. The
 // key must not change.
 func (t *Txn) DeclareWrite(key []byte) {
+	t.observeKey(key, false)
 	s := &t.ranges
 	s.mu.Lock()
 	defer s.mu.Unlock()

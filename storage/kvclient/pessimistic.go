@@ -154,6 +154,7 @@ func (l *lockCall) markLocked(key []byte, g *lockGrant) {
 		}
 	}
 	t.buf.checked(key)
+	t.observeKey(key, l.mode == lockedWith)
 	p.hasShared = p.hasShared || l.mode == lockedWith
 }
 

@@ -253,6 +253,7 @@ func (l *RangeLocker) Lock(ctx context.Context, locks []RangeLock, ts uint64, wa
 	if err := l.acquire(ctx, ranges, wait); err != nil {
 		return err
 	}
+	l.t.observeRanges(locks)
 	if l.t.ranges.protect(ranges); !earlier {
 		l.provisional = nil
 	}

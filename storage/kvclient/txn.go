@@ -26,6 +26,7 @@ type Txn struct {
 	bulk      *bulk      // nil: all writes are in buf
 	guard     *guards    // has the locks of Guard; nil: there are none
 	ranges    rangeLocks
+	observer  LockObserver // may be nil
 	// commitWait is how long Commit waits for locks; 0 means Options.WriteBudget.
 	commitWait time.Duration
 

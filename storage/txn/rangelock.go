@@ -54,6 +54,8 @@ func (m *Manager) serveRanges(ctx context.Context, req *kvrpcpb.PessimisticLockR
 		return &kvrpcpb.PessimisticLockResponse{Errors: []*kvrpcpb.KeyError{{Abort: err.Error()}}}, nil
 	}
 	switch op := req.Mutations[0].Op; op {
+	case storage.OpListRanges:
+		return m.listRanges(ctx, req, ranges)
 	case storage.OpUnlockRanges:
 		m.rangeLocks.unlock(req.StartVersion, ranges)
 	case storage.OpRenewRanges:

@@ -42,6 +42,13 @@ type Characteristics struct {
 	ReadTS    uint64 // timestamp of a historical read; 0 for current data
 }
 
+// LockLog records which statement has taken which lock.
+type LockLog interface {
+	kvclient.LockObserver
+	// ResetLocks begins a transaction. If it has only a single statement, its locks are not reported.
+	ResetLocks(single bool)
+}
+
 // State holds a session's current transaction and the settings for later ones.
 //
 // The session's goroutine owns it, and only StartTS may be called from other goroutines. startTS is set while a transaction is
@@ -52,6 +59,8 @@ type State struct {
 	zone    func() *time.Location // the value of time_zone
 	// Control identifies the resource group of the running statement. It may be nil.
 	Control kvclient.ResourceControl
+	// Locks may be nil.
+	Locks LockLog
 	// NoRangeLocks overrides scree_range_locks, for a session whose changes were serialized elsewhere.
 	NoRangeLocks bool
 	// tables holds the transaction's metadata locks. DDL on these tables waits until the transaction ends.
@@ -169,6 +178,11 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string, mayDefer
 		}
 	} else {
 		kv.Single()
+	}
+	if s.Locks != nil {
+		if s.Locks.ResetLocks(s.autocommits()); !s.autocommits() {
+			kv.ObserveLocks(s.Locks)
+		}
 	}
 	if validates {
 		kv.SetSerializable()

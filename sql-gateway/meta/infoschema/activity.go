@@ -60,6 +60,8 @@ type Process struct {
 	AsHolder history.Holder
 	Waits    waits.Times
 	Blocker  history.Blocker
+	// LockStatement returns the statement with which the transaction has locked a key, or "". It is nil if AsHolder is zero.
+	LockStatement func(key []byte) string
 }
 
 // activityProducers make the rows of tables about the gateway. Each has a twin for the whole cluster, whose rows begin with the

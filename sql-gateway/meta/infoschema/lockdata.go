@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -25,6 +24,7 @@ import (
 type lockedKey struct {
 	tablekey.Key
 	raw   []byte
+	end   []byte // of the range that begins at the key; nil for a single key
 	table *schema.Table
 	parts []schema.IndexColumn // nil if the key does not consist of column values
 }
@@ -87,7 +87,7 @@ func lockData(ctx context.Context, client *kvclient.Client, zone *time.Location,
 	for batch := range slices.Chunk(keys, lockDataBatch) {
 		var wanted [][]byte
 		for _, k := range batch {
-			if slices.ContainsFunc(k.parts, k.hasSortKey) {
+			if k.end == nil && slices.ContainsFunc(k.parts, k.hasSortKey) {
 				wanted = append(wanted, k.raw)
 			}
 		}
@@ -131,27 +131,34 @@ func DescribeLocks(
 	return out, err
 }
 
-// text formats the key, whose stored value may be nil. A key that is not a list of values is shown in hexadecimal.
+// text formats the key or range. The stored value of a key may be nil.
 func (k *lockedKey) text(stored []byte, zone *time.Location) string {
+	if k.end != nil {
+		return k.rangeText(k.end, zone)
+	}
 	if !k.Index && !k.table.CommonHandle {
-		switch handle, err := tablekey.DecodeIntHandle(k.Rest); {
-		case err != nil:
-		case k.table.IntHandle >= 0 && k.table.Columns[k.table.IntHandle].Type.Flag&column.FlagUnsigned != 0:
-			return strconv.FormatUint(uint64(handle), 10)
-		default:
-			return strconv.FormatInt(handle, 10)
+		if text, ok := k.handleText(k.Rest); ok {
+			return text
 		}
 	}
+	literals, err := k.literals(stored, zone)
+	if err != nil || len(literals) == 0 {
+		return k.positionText(zone)
+	}
+	return strings.Join(literals, ", ")
+}
+
+func (k *lockedKey) literals(stored []byte, zone *time.Location) ([]string, error) {
 	values, err := k.decode(stored, zone)
-	if err != nil || len(values) == 0 {
-		return fmt.Sprintf("0x%X", k.Rest)
+	if err != nil {
+		return nil, err
 	}
 	literals := make([]string, len(values))
 	for i, part := range k.parts {
 		sortKey := k.hasSortKey(part) && (stored == nil || k.Index && part.Length > 0) // an entry does not restore a prefix
 		literals[i] = keyLiteral(datum.FromBuilder(values[i], 0), values[i].Type, sortKey)
 	}
-	return strings.Join(literals, ", ")
+	return literals, nil
 }
 
 func (k *lockedKey) decode(stored []byte, zone *time.Location) (values []*column.Builder, err error) {

@@ -53,6 +53,9 @@ func sessionTables() []performanceTable {
 		name: "session_waits", rows: sessionWaits, gathered: true,
 		columns: "THREAD_ID u, USER s, STATE s, SINCE m, TXN_START_TS u, DIGEST_TEXT t, " + waitColumns + ", " + blockerColumns,
 	}, {
+		name: "blocking_statements", rows: blockingStatements, gathered: true,
+		columns: "REQUESTING_ENGINE_TRANSACTION_ID u, BLOCKING_ENGINE_TRANSACTION_ID u, THREAD_ID u, USER s, DIGEST_TEXT t",
+	}, {
 		name: "session_connect_attrs", rows: connectAttributes, gathered: true, owner: "PROCESSLIST_ID",
 		columns: "PROCESSLIST_ID u, ATTR_NAME s, ATTR_VALUE l, ORDINAL_POSITION i",
 	}, {

@@ -42,7 +42,11 @@ const rowLocksMax = 100_000
 // dataLocks returns one row per lock and one per waiting lock request.
 func dataLocks(ctx context.Context, r *request) error {
 	src := r.Source
-	locks, err := src.Client().Locks(ctx, kvclient.KeyRange{Start: []byte("t"), End: []byte("u")}, math.MaxUint64, rowLocksMax)
+	locks, err := src.Client().Locks(ctx, tableKeys, math.MaxUint64, rowLocksMax)
+	if err != nil {
+		return err
+	}
+	ranges, err := listRangeLocks(ctx, src.Client())
 	if err != nil {
 		return err
 	}
@@ -56,22 +60,35 @@ func dataLocks(ctx context.Context, r *request) error {
 	}
 	var keys []*lockedKey
 	tables := src.Schema()
-	add := func(txn uint64, key []byte, mode any, status string) {
+	add := func(id string, txn uint64, key, end []byte, mode any, status string) {
 		if k := newLockedKey(tables, key); k != nil { // else the table has been dropped, or is hidden from the user
-			keys = append(keys, k)
-			r.rows = append(r.rows, Row{lockEngine, lockID(txn, key), txn, threads[txn], k.table.DB, k.table.Name, k.partitionName(),
+			k.end, keys = end, append(keys, k)
+			r.rows = append(r.rows, Row{lockEngine, id, txn, threads[txn], k.table.DB, k.table.Name, k.partitionName(),
 				k.indexName(), "RECORD", mode, status})
 		}
 	}
+	granted := make(map[string]bool)
 	for _, l := range locks {
 		shared := l.LockType == kvrpcpb.Op_SharedPessimisticLock || l.LockType == kvrpcpb.Op_SharedLock
-		add(l.LockVersion, l.Key, lockMode(shared), "GRANTED")
+		id := lockID(l.LockVersion, l.Key)
+		granted[id] = true
+		add(id, l.LockVersion, l.Key, nil, lockMode(shared), "GRANTED")
+	}
+	for _, l := range ranges {
+		id, end := l.id(), l.End
+		if l.isPoint() {
+			end = nil
+		}
+		if !granted[id] { // a transaction has one row for a single key
+			granted[id] = true
+			add(id, l.Txn, l.Start, end, l.mode(), "GRANTED")
+		}
 	}
 	last := ""
 	for _, w := range waits { // a request has one entry per blocking transaction
 		if id := lockID(w.Txn, w.Key); id != last {
 			mode, _ := describeWait(src, w)
-			add(w.Txn, w.Key, mode, "WAITING")
+			add(id, w.Txn, w.Key, nil, mode, "WAITING")
 			last = id
 		}
 	}
@@ -95,6 +112,9 @@ func describeWait(src Source, w *deadlock.WaitForEntry) (mode, since any) {
 	if !ok {
 		return nil, nil
 	}
+	if request.Range != 0 {
+		return rangeMode(request.Range), request.Since.In(src.Location())
+	}
 	return lockMode(request.Shared), request.Since.In(src.Location())
 }
 
@@ -109,14 +129,19 @@ func dataLockPairs(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
+	held, err := rangeLocksBehind(ctx, src.Client(), waits)
+	if err != nil {
+		return err
+	}
 	var rows []Row
 	visible := src.Schema()
 	for _, w := range waits {
 		if k, err := tablekey.Decode(w.Key); !src.Access().Has(account.Process) && (err != nil || visible.EntryByID(k.TableID) == nil) {
 			continue // the lock IDs contain the key
 		}
+		request, _ := kvclient.LockRequestOf(w)
 		rows = append(rows, Row{lockEngine, lockID(w.Txn, w.Key), w.Txn, threads[w.Txn],
-			lockID(w.WaitForTxn, w.Key), w.WaitForTxn, threads[w.WaitForTxn]})
+			blockingLockID(w.WaitForTxn, held[w.WaitForTxn], w.Key, request.Range), w.WaitForTxn, threads[w.WaitForTxn]})
 	}
 	r.rows = rows
 	return nil

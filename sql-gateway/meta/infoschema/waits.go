@@ -16,7 +16,7 @@ var waitColumns = columnsByState("%s_TIME f")
 
 // blockerColumns describe a history.Blocker.
 const blockerColumns = "BLOCKER_CONN_ID u, BLOCKER_USER s, BLOCKER_STATE s, BLOCKER_STATEMENT t, " +
-	"LOCKED_SCHEMA s, LOCKED_TABLE s, LOCKED_ROW l"
+	"LOCKED_SCHEMA s, LOCKED_TABLE s, LOCKED_ROW l, BLOCKER_LOCK_STATEMENT t"
 
 func columnsByState(format string) string {
 	var list []string
@@ -61,7 +61,7 @@ func idOrNull(id uint64) any {
 func blockerCells(b history.Blocker) Row {
 	return Row{
 		idOrNull(b.Connection), TextOrNull(b.User), TextOrNull(b.State), TextOrNull(b.Statement),
-		TextOrNull(b.DB), TextOrNull(b.Table), TextOrNull(b.Row),
+		TextOrNull(b.DB), TextOrNull(b.Table), TextOrNull(b.Row), TextOrNull(b.LockStatement),
 	}
 }
 
@@ -80,7 +80,7 @@ func Restrict(t *schema.Table, rows []Row, v history.Viewer) {
 	for _, row := range rows {
 		cells := row[first.Offset:]
 		b := history.Blocker{Holder: history.Holder{Connection: unsigned(cells[0])}}
-		for i, field := range []*string{&b.User, &b.State, &b.Statement, &b.DB, &b.Table, &b.Row} {
+		for i, field := range []*string{&b.User, &b.State, &b.Statement, &b.DB, &b.Table, &b.Row, &b.LockStatement} {
 			*field, _ = cells[1+i].(string)
 		}
 		copy(cells, blockerCells(v.Restrict(b)))
@@ -96,4 +96,26 @@ func sessionWaits(_ context.Context, r *request) error {
 		}
 	}
 	return nil
+}
+
+// blockingStatements returns one row per pair of a waiting transaction and one of this gateway that blocks it.
+func blockingStatements(ctx context.Context, r *request) error {
+	holders := make(map[uint64]Process)
+	for _, p := range r.Processes() {
+		if p.StartTS != 0 && p.LockStatement != nil {
+			holders[p.StartTS] = p
+		}
+	}
+	if len(holders) == 0 {
+		return nil
+	}
+	requests, err := r.Client().LockWaits(ctx)
+	seen := make(map[[2]uint64]bool)
+	for _, w := range requests {
+		if p, ok := holders[w.WaitForTxn]; ok && !seen[[2]uint64{w.Txn, w.WaitForTxn}] {
+			seen[[2]uint64{w.Txn, w.WaitForTxn}] = true
+			r.rows = append(r.rows, Row{w.Txn, w.WaitForTxn, p.ID, p.User, TextOrNull(p.LockStatement(w.Key))})
+		}
+	}
+	return err
 }

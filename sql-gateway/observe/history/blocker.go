@@ -19,6 +19,8 @@ type Holder struct {
 	User       string `json:"user,omitempty"`
 	// Statement is the running or last statement, without literals.
 	Statement string `json:"statement,omitempty"`
+	// LockStatement is the statement that has taken the lock, without literals. It is not known for metadata locks.
+	LockStatement string `json:"lock_statement,omitempty"`
 	// State is Idle or the name of a wait state.
 	State string `json:"state,omitempty"`
 }
@@ -70,6 +72,9 @@ func (b Blocker) String() string {
 		fmt.Fprintf(&s, ", row %s", b.Row)
 	}
 	s.WriteString(".")
+	if b.LockStatement != "" && b.LockStatement != b.Statement {
+		fmt.Fprintf(&s, " It took the lock in: %s.", b.LockStatement)
+	}
 	switch {
 	case b.Statement == "":
 	case b.State == Idle:

@@ -32,7 +32,7 @@ type textField struct {
 func blockerFields(b *history.Blocker) []textField {
 	return []textField{
 		{"Blocker_user", &b.User}, {"Blocker_state", &b.State}, {"Blocker_statement", &b.Statement},
-		{"Locked_schema", &b.DB}, {"Locked_table", &b.Table}, {"Locked_row", &b.Row},
+		{"Locked_schema", &b.DB}, {"Locked_table", &b.Table}, {"Locked_row", &b.Row}, {"Blocker_lock_statement", &b.LockStatement},
 	}
 }
 

@@ -71,6 +71,8 @@ func (s *Sampler) findRowBlockers(
 		}
 	}
 	remote := s.remoteTransactions(ctx, elsewhere, now)
+	named := slices.ContainsFunc(elsewhere, func(ts uint64) bool { return remote[ts].Connection != 0 })
+	statements := s.remoteLockStatements(ctx, named, now)
 	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	locks, err := infoschema.DescribeLocks(ctx, s.Client, s.Catalog.Current(), keys)
@@ -81,6 +83,9 @@ func (s *Sampler) findRowBlockers(
 		b, txn := locks[k], running[i].Lock.Holder
 		if b.Holder = remote[txn]; byTxn[txn] != nil {
 			b.Holder = byTxn[txn].AsHolder()
+			b.LockStatement = byTxn[txn].LockStatement(keys[k])
+		} else if b.Connection != 0 {
+			b.LockStatement = statements[waitPair{running[i].StartTS, txn}]
 		}
 		if s.Redacts() {
 			b.Row = ""

@@ -24,10 +24,11 @@ type lockQueues interface {
 }
 
 // findQueued changes the state of those sessions whose requests wait for a row lock inside a store.
-func (s *Sampler) findQueued(ctx context.Context, running []connections.Session) {
+func (s *Sampler) findQueued(ctx context.Context, running []connections.Session, now time.Time) {
 	byTxn, stores := map[uint64]*connections.Session{}, map[uint64]bool{}
 	for i, ses := range running {
-		if ses.StartTS != 0 && (ses.State == waits.Store || ses.State == waits.RowLock && ses.Lock.Holder == 0) {
+		commits := ses.State == waits.Commit && now.Sub(ses.Since) >= remoteAfter // it may wait for a range lock
+		if ses.StartTS != 0 && (commits || ses.State == waits.Store || ses.State == waits.RowLock && ses.Lock.Holder == 0) {
 			byTxn[ses.StartTS] = &running[i]
 			for _, id := range ses.Stores {
 				stores[id] = true

@@ -51,6 +51,29 @@ func (s *Sampler) askTransactions(ctx context.Context, wanted []uint64, known ma
 	return found
 }
 
+// waitPair has the start timestamps of a waiting transaction and of one that blocks it.
+type waitPair struct{ waiter, holder uint64 }
+
+// remoteLockStatements returns the statements with which sessions of other gateways have taken blocking locks. It asks only if
+// wanted is set. This is a question of its own, because its answer depends on stores, and earlier releases have none.
+func (s *Sampler) remoteLockStatements(ctx context.Context, wanted bool, now time.Time) map[waitPair]string {
+	if !wanted {
+		return s.lockStatements.latest(now)
+	}
+	return s.lockStatements.refresh(ctx, now, refreshAfter, func(ctx context.Context) map[waitPair]string {
+		found := make(map[waitPair]string)
+		s.askPeers(ctx, `SELECT REQUESTING_ENGINE_TRANSACTION_ID, BLOCKING_ENGINE_TRANSACTION_ID, DIGEST_TEXT
+			FROM performance_schema.blocking_statements WHERE DIGEST_TEXT IS NOT NULL`, func(rows *sql.Rows) error {
+			var pair waitPair
+			var text string
+			err := rows.Scan(&pair.waiter, &pair.holder, &text)
+			found[pair] = text
+			return err
+		})
+		return found
+	})
+}
+
 // askTableLocks returns the locks that sessions of other gateways hold on tables, and their requests for exclusive ones.
 func (s *Sampler) askTableLocks(ctx context.Context) (locks []remoteTableLock) {
 	s.askPeers(ctx, `SELECT COALESCE(OBJECT_SCHEMA, ''), COALESCE(OBJECT_NAME, ''), LOCK_TYPE = 'EXCLUSIVE', LOCK_STATUS = 'GRANTED',

@@ -34,8 +34,9 @@ type Sampler struct {
 	Now     func() time.Time
 	Log     *slog.Logger
 
-	transactions question[map[uint64]history.Holder] // by start timestamp; zero if no gateway has it
-	tableLocks   question[[]remoteTableLock]
+	transactions   question[map[uint64]history.Holder] // by start timestamp; zero if no gateway has it
+	lockStatements question[map[waitPair]string]
+	tableLocks     question[[]remoteTableLock]
 	// measured is the time of the last metrics, and load the statements up to then.
 	measured time.Time
 	load     insight.Load
@@ -47,6 +48,7 @@ type Sampler struct {
 // Run samples until ctx ends. Each sample stands for the time since the previous one.
 func (s *Sampler) Run(ctx context.Context) {
 	defer s.transactions.running.Wait()
+	defer s.lockStatements.running.Wait()
 	defer s.tableLocks.running.Wait()
 	last := s.Now()
 	s.measured = last
@@ -64,7 +66,7 @@ func (s *Sampler) sample(ctx context.Context, now time.Time, elapsed time.Durati
 	if len(running) == 0 {
 		return
 	}
-	s.findQueued(ctx, running)
+	s.findQueued(ctx, running, now)
 	blockers := s.findBlockers(ctx, running, now)
 	for i, ses := range running {
 		age := now.Sub(ses.Since)

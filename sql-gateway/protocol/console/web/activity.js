@@ -56,7 +56,8 @@ function sections(report) {
     report.own_only && el("p.warning", "This is only your own activity. Other users, events and metrics need the privilege PROCESS."),
     missing.map((text) => el("p.warning", `Incomplete: ${text}`)),
     card("Findings", findings.length ? findings.map((f) => finding(f, statements.find((s) => s.id === f.statement))) : el("div.soft", "Nothing stands out.")),
-    blockers.length > 0 && card("Blockers", grid(blockers, blockerColumns(blockers), (b) => [el("pre", b.lock.statement), el("p.soft", "These statements waited:"), itsStatements(b)])),
+    blockers.length > 0 && card("Blockers", grid(blockers, blockerColumns(blockers),
+      (b) => [blockerStatements(b.lock), el("p.soft", "These statements waited:"), itsStatements(b)])),
     card("Statements", statementGrid(statements.slice(0, 20))),
     el("div.cards.halves", card("Users", groups("User", users)), card("Tables", groups("Table", tables))),
     events.length > 0 && card("Events", grid(events.toReversed(), eventColumns)),
@@ -71,10 +72,15 @@ function finding(f, statement) {
   return el("div.finding", line, el("div", f.text), more);
 }
 
+const blockerStatements = (lock) => el("div",
+  lock.lock_statement && [el("p.soft", "This statement took the lock:"), el("pre", lock.lock_statement)],
+  lock.statement && [el("p.soft", "Its last statement was:"), el("pre", lock.statement)]);
+
 const blockerColumns = (rows) => [
   { name: "Connection", get: (b) => b.lock.connection || "unknown" },
   { name: "User", get: (b) => b.lock.user },
   { name: "Was", get: (b) => b.lock.state },
+  { name: "Locked by", get: (b) => b.lock.lock_statement, clip: true },
   { name: "Last statement", get: (b) => b.lock.statement, clip: true },
   { name: "Table", get: (b) => b.lock.table && `${b.lock.db}.${b.lock.table}` },
   { name: "Rows", get: (b) => b.rows?.join("; "), clip: true },

@@ -35,5 +35,6 @@ function details(r) {
     r.LOCKED_TABLE && el("p.warning", `It waited for a lock on ${r.LOCKED_SCHEMA}.${r.LOCKED_TABLE}`, r.LOCKED_ROW && `, row ${r.LOCKED_ROW}`,
       r.BLOCKER_CONN_ID && `, held by connection ${r.BLOCKER_CONN_ID}`,
       r.BLOCKER_USER && [` of user ${r.BLOCKER_USER} (${r.BLOCKER_STATE}), whose last statement was: `, el("code", r.BLOCKER_STATEMENT)]),
+    r.BLOCKER_LOCK_STATEMENT && el("p.warning", "This statement took the lock: ", el("code", r.BLOCKER_LOCK_STATEMENT)),
     r.PLAN && planText(r.PLAN));
 }

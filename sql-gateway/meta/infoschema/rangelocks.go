@@ -1,0 +1,90 @@
+package infoschema
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"slices"
+
+	"github.com/pingcap/kvproto/pkg/deadlock"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/storage/kvclient"
+)
+
+// tableKeys contains the keys of all tables.
+var tableKeys = kvclient.KeyRange{Start: []byte("t"), End: []byte("u")}
+
+// rangeLock is a granted range lock within one index.
+type rangeLock struct{ kvclient.HeldRange }
+
+// listRangeLocks returns the granted range locks of the cluster.
+func listRangeLocks(ctx context.Context, client *kvclient.Client) (locks []rangeLock, err error) {
+	held, err := client.RangeLocks(ctx, tableKeys, rowLocksMax)
+	for _, h := range held {
+		for end := h.End; bytes.Compare(h.Start, end) < 0 && len(locks) < rowLocksMax; h.Start = h.End {
+			h.End = end
+			if k, err := tablekey.Decode(h.Start); err == nil && k.Index { // the locks on adjacent indexes come as one
+				h.End = slices.MinFunc([][]byte{end, tablekey.IndexRange(k.TableID, k.IndexID).End}, bytes.Compare)
+			}
+			locks = append(locks, rangeLock{h})
+		}
+	}
+	return locks, err
+}
+
+// rangeLocksBehind returns the range locks by transaction, unless none of the waits can be for one.
+func rangeLocksBehind(
+	ctx context.Context, client *kvclient.Client, waits []*deadlock.WaitForEntry,
+) (map[uint64][]rangeLock, error) {
+	byTxn := make(map[uint64][]rangeLock)
+	if !slices.ContainsFunc(waits, func(w *deadlock.WaitForEntry) bool { r, _ := kvclient.LockRequestOf(w); return r.Range != 0 }) {
+		return byTxn, nil
+	}
+	locks, err := listRangeLocks(ctx, client)
+	for _, l := range locks {
+		byTxn[l.Txn] = append(byTxn[l.Txn], l)
+	}
+	return byTxn, err
+}
+
+func (l rangeLock) isPoint() bool { return bytes.Equal(l.End, kvclient.PointRange(l.Start).End) }
+
+// id returns ENGINE_LOCK_ID. That of a single key is the same as for a row lock.
+func (l rangeLock) id() string {
+	if l.isPoint() {
+		return lockID(l.Txn, l.Start)
+	}
+	return lockID(l.Txn, l.Start) + "-" + hex.EncodeToString(l.End) + ":" + rangeMode(l.Mode)
+}
+
+// mode returns LOCK_MODE.
+func (l rangeLock) mode() string {
+	if l.isPoint() && l.Mode != kvclient.RangeIntent {
+		return lockMode(l.Mode == kvclient.RangeShared)
+	}
+	return rangeMode(l.Mode)
+}
+
+// rangeMode returns InnoDB's name for a mode. Its plain X and S are next-key locks, which cover records and the gaps between them.
+func rangeMode(m kvclient.RangeMode) string {
+	switch m {
+	case kvclient.RangeIntent:
+		return "X,INSERT_INTENTION"
+	case kvclient.RangeShared:
+		return "S"
+	default:
+		return "X"
+	}
+}
+
+// blockingLockID returns the ID of the lock with which a transaction blocks a request for a key. held are its range locks, and mode
+// is 0 for a request that waits for a row lock.
+func blockingLockID(txn uint64, held []rangeLock, key []byte, mode kvclient.RangeMode) string {
+	for _, l := range held {
+		if l.Mode&mode.Conflicts() != 0 && bytes.Compare(l.Start, key) <= 0 && bytes.Compare(key, l.End) < 0 {
+			return l.id()
+		}
+	}
+	return lockID(txn, key)
+}
