@@ -67,6 +67,9 @@ func (c Config) Collation() string {
 	return "utf8mb4_bin"
 }
 
+// LocksRanges reports whether transactions use range locks by default.
+func (c Config) LocksRanges() bool { return c.Compatibility == "mysql" }
+
 // Suite is a seeded workload.
 type Suite struct {
 	// First and Seeds are the first seed and the number of seeds.

@@ -16,7 +16,8 @@ import (
 
 // testConcurrency runs scripts of several sessions, in databases of their own. The block "sql a" runs statements in session
 // a, "start a" starts one and reports whether it "waits" for a lock or is done, "join a" reports what came of it. Sessions
-// come with their first block. The judge is not asked about blocks with "ours" behind the name.
+// come with their first block. The judge is not asked about blocks with "ours" behind the name. A block with
+// "with-range-locks" or "without-range-locks" runs only in that mode.
 func testConcurrency(t *testing.T, at *site) {
 	paths, err := filepath.Glob("../../testdata/sql/concurrency/*.sql")
 	require.NoError(t, err)
@@ -39,7 +40,11 @@ type sessions struct {
 
 func (s *sessions) run(t *testing.T, d *datadriven.TestData) string {
 	name := d.CmdArgs[0].Key
-	if *judge != "" && d.HasArg("ours") {
+	otherMode := "with-range-locks"
+	if s.site.rangeLocks {
+		otherMode = "without-range-locks"
+	}
+	if *judge != "" && d.HasArg("ours") || d.HasArg(otherMode) {
 		return d.Expected
 	}
 	conn := s.conn(t, name)
@@ -96,7 +101,8 @@ func (s *sessions) start(t *testing.T, name string, conn *sql.Conn, stmt string)
 		query := `SELECT COUNT(*) FROM information_schema.processlist
 			WHERE EXISTS (SELECT 1 FROM information_schema.data_lock_waits) AND state = 'locking rows' AND id = `
 		if *judge != "" {
-			query = "SELECT COUNT(*) FROM information_schema.innodb_trx WHERE trx_state = 'LOCK WAIT' AND trx_mysql_thread_id = "
+			query = `SELECT COUNT(DISTINCT thread_id) FROM performance_schema.data_lock_waits
+				JOIN performance_schema.threads ON thread_id = requesting_thread_id WHERE processlist_id = `
 		}
 		if ask(t, s.watch[name], query+id) == "1" {
 			return "waits"

@@ -1,7 +1,10 @@
 // Package isolation runs scripts in which sessions on different nodes read, lock and wait for each other. The seed chooses the
-// cluster (see tests/deployment) and the node of each session. To record the answers of testdata/sql/concurrency from MySQL:
+// cluster (see tests/deployment) and the node of each session. If the cluster has range locks, the scripts also run without them.
+// TestIdioms checks the data that concurrent clients of typical applications leave behind, optionally under faults.
 //
-//	go test ./tests/isolation -judge 'root@tcp(127.0.0.1:3306)/' -rewrite
+// With -judge, MySQL runs the scripts instead; it needs performance_schema. To record its answers in testdata/sql/concurrency:
+//
+//	go test ./tests/isolation -run TestIsolation -judge 'root@tcp(127.0.0.1:3306)/' -rewrite
 package isolation
 
 import (
@@ -22,7 +25,7 @@ import (
 var (
 	firstSeed = flag.Uint64("first", 1, "first seed")
 	seeds     = flag.Uint64("seeds", 2, "number of seeds; each runs all scripts")
-	judge     = flag.String("judge", "", "DSN of a MySQL server that answers the scripts of testdata/sql/concurrency instead")
+	judge     = flag.String("judge", "", "DSN of a MySQL server that runs the scripts instead")
 )
 
 // groups run one at a time, because they count the waiting transactions of the whole cluster.
@@ -37,11 +40,10 @@ var groups = []struct {
 
 func TestIsolation(t *testing.T) {
 	if *judge != "" {
-		db, err := sql.Open("mysql", *judge)
-		require.NoError(t, err)
-		defer db.Close()
-		db.SetMaxIdleConns(0)
-		testConcurrency(t, &site{servers: []*sql.DB{db}, collation: deployment.Recommended.Collation()})
+		s := judgeSite(t)
+		s.resetDatabase(t)
+		t.Run("levels", func(t *testing.T) { testLevels(t, s) })
+		t.Run("concurrency", func(t *testing.T) { testConcurrency(t, s) })
 		return
 	}
 	suite := deployment.Suite{First: *firstSeed, Seeds: *seeds, Sufficient: 2, Exempt: map[optimization.ID]string{
@@ -51,25 +53,48 @@ func TestIsolation(t *testing.T) {
 		suite.Seeds = 1
 	}
 	suite.Run(t, func(t *testing.T, c *deployment.Cluster, seed uint64) {
-		s := &site{seed: seed, collation: c.Collation()}
-		for _, server := range c.Servers {
-			s.servers = append(s.servers, server.DB)
-			_, err := server.DB.Exec("SET GLOBAL tidb_enable_auto_analyze = OFF") // plans decide what is locked and validated
-			require.NoError(t, err)
+		s := clusterSite(t, c, seed)
+		if s.rangeLocks {
+			t.Run("range_locks=on", s.runGroups)
+			s.rangeLocks, s.settings = false, []string{"SET scree_range_locks = OFF"}
 		}
-		s.resetDatabase(t)
-		for _, g := range groups {
-			t.Run(g.name, func(t *testing.T) { g.run(t, s) })
-		}
+		t.Run("range_locks=off", s.runGroups)
 	})
 }
 
 // site is the servers on which scripts run.
 type site struct {
-	servers   []*sql.DB
-	seed      uint64
-	collation string
-	created   *tables // those that exist with their original definitions
+	servers    []*sql.DB
+	seed       uint64
+	collation  string
+	rangeLocks bool     // the sessions lock ranges or gaps
+	settings   []string // the statements with which each session begins
+	created    *tables  // those that exist with their original definitions
+}
+
+func clusterSite(t *testing.T, c *deployment.Cluster, seed uint64) *site {
+	s := &site{seed: seed, collation: c.Collation(), rangeLocks: c.LocksRanges()}
+	for _, server := range c.Servers {
+		s.servers = append(s.servers, server.DB)
+		_, err := server.DB.Exec("SET GLOBAL tidb_enable_auto_analyze = OFF") // plans decide what is locked and validated
+		require.NoError(t, err)
+	}
+	return s
+}
+
+func judgeSite(t *testing.T) *site {
+	db, err := sql.Open("mysql", *judge)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, db.Close()) })
+	db.SetMaxIdleConns(0)
+	return &site{servers: []*sql.DB{db}, seed: *firstSeed, collation: deployment.Recommended.Collation(), rangeLocks: true}
+}
+
+func (s *site) runGroups(t *testing.T) {
+	s.resetDatabase(t)
+	for _, g := range groups {
+		t.Run(g.name, func(t *testing.T) { g.run(t, s) })
+	}
 }
 
 func (s *site) resetDatabase(t *testing.T) {
@@ -90,5 +115,6 @@ func (s *site) connect(t *testing.T, n int) *sql.Conn {
 		require.NoError(t, errors.Join(err, conn.Close()))
 	})
 	do(t, conn, "USE script", "SET NAMES utf8mb4 COLLATE "+s.collation)
+	do(t, conn, s.settings...)
 	return conn
 }

@@ -1,8 +1,11 @@
 package isolation
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // isolationCases are scripts in the notation of rowLockCases. The connections a and b have begun a transaction at the level under
@@ -10,7 +13,7 @@ import (
 // for READ COMMITTED, R for REPEATABLE READ and S for SERIALIZABLE.
 //
 // The first cases are the anomalies of Kleppmann's Hermitage. Below SERIALIZABLE their outcomes are MySQL's. Where MySQL makes a
-// writer wait for a gap lock, the reader fails with error 1213 instead.
+// writer wait for a gap lock, a reader without range locks fails with error 1213 instead. See rangeLockCases for the others.
 //
 // A transaction validates what its plan reads, so the case of a LIMIT names its index.
 const isolationCases = `
@@ -251,10 +254,25 @@ var isolationTables = &tables{
 	fill: []string{"delete from t", "delete from u", "insert into t values (1, 10, 1), (2, 20, 2)"},
 }
 
+// levelCases returns the scripts that apply to the site.
+func (s *site) levelCases(t *testing.T) []string {
+	cases := strings.Split(strings.TrimSpace(isolationCases), "\n\n")
+	if !s.rangeLocks {
+		return cases
+	}
+	for text := range strings.SplitSeq(strings.TrimSpace(rangeLockCases), "\n\n") {
+		name, _, _ := strings.Cut(text, "\n")
+		i := slices.IndexFunc(cases, func(c string) bool { return strings.HasPrefix(c, name+"\n") })
+		require.NotEqual(t, -1, i, "%s replaces no case", name)
+		cases[i] = text
+	}
+	return slices.DeleteFunc(cases, func(c string) bool { return *judge != "" && strings.Contains(c, "begin optimistic") })
+}
+
 func testLevels(t *testing.T, s *site) {
 	for _, l := range [][2]string{{"C", "read committed"}, {"R", "repeatable read"}, {"S", "serializable"}} {
 		letter, level := l[0], l[1]
-		for text := range strings.SplitSeq(strings.TrimSpace(isolationCases), "\n\n") {
+		for _, text := range s.levelCases(t) {
 			name, steps, _ := strings.Cut(text, "\n")
 			t.Run(level+"/"+strings.Trim(name, "# "), func(t *testing.T) {
 				r := s.newScript(t)
@@ -267,6 +285,11 @@ func testLevels(t *testing.T, s *site) {
 						continue
 					} else if limited {
 						step = rest
+					}
+					if step == "ours" && *judge != "" {
+						return
+					} else if step == "ours" {
+						continue
 					}
 					who, rest, _ := strings.Cut(step, " ")
 					statement, want, _ := strings.Cut(rest, "=> ")

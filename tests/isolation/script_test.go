@@ -38,7 +38,11 @@ type tables struct{ create, fill []string }
 // reset restores the rows of tables. It creates them only if necessary, because that costs more than a script.
 func (r script) reset(to *tables) {
 	if r.site.created != to {
-		do(r.T, r.admin, to.create...)
+		for _, text := range to.create {
+			if *judge == "" || !strings.HasPrefix(text, "split ") {
+				do(r.T, r.admin, text)
+			}
+		}
 		r.site.created = to
 	}
 	do(r.T, r.admin, slices.Concat([]string{"begin"}, to.fill, []string{"commit"})...)
@@ -97,7 +101,10 @@ func (r script) awaitWaits(c *session, statement string) {
 	}
 	for deadline := time.Now().Add(launch.Patience); ; {
 		var n int
-		const waiting = "select count(distinct trx_id) from information_schema.data_lock_waits"
+		waiting := "select count(distinct trx_id) from information_schema.data_lock_waits"
+		if *judge != "" {
+			waiting = "select count(distinct requesting_engine_transaction_id) from performance_schema.data_lock_waits"
+		}
 		require.NoError(r, r.admin.QueryRowContext(r.Context(), waiting).Scan(&n))
 		if n == want {
 			return
@@ -162,14 +169,18 @@ func (r script) await(want []string, query string) {
 func lines(t *testing.T, conn *sql.Conn, query string) (out []string) {
 	t.Helper()
 	require.NoError(t, sqlclient.Query(t.Context(), conn, query, func(row []sql.RawBytes) error {
-		values := make([]string, len(row))
-		for i, v := range row {
-			values[i] = string(v)
-		}
-		out = append(out, strings.Join(values, "|"))
+		out = append(out, joinValues(row))
 		return nil
 	}), query)
 	return out
+}
+
+func joinValues(row []sql.RawBytes) string {
+	values := make([]string, len(row))
+	for i, v := range row {
+		values[i] = string(v)
+	}
+	return strings.Join(values, "|")
 }
 
 // do runs statements that must succeed.
