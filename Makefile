@@ -54,7 +54,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories isolation privileges copies scale-pd explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -151,7 +151,12 @@ histories: build ## generated schemas and concurrent sessions: make histories SE
 		-first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
 
 isolation: build ## the isolation scripts on the clusters that the seeds choose: make isolation SEEDS=40, or SEED=7
-	$(BINARY) $(GO) test -count 1 -timeout 24h ./tests/isolation -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
+	$(BINARY) $(GO) test -count 1 -timeout 24h -run TestIsolation ./tests/isolation -args \
+		-first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS))
+
+idioms: build ## applications' locking idioms in random orders: make idioms ORDERS=50 SEED=10 FAULTS=transfer,split,kill, or JUDGE=DSN
+	$(BINARY) $(GO) test -count 1 -timeout 24h -v -run TestIdioms ./tests/isolation -args -first $(or $(SEED),2) -seeds 1 \
+		-orders $(or $(ORDERS),50) -faults '$(FAULTS)' -judge '$(JUDGE)'
 
 privileges: build ## recorded and random grants on the cluster that the seed chooses: make privileges SEED=9
 	$(BINARY) $(GO) test -count 1 -timeout 1h -v -run TestAccess ./tests/judge -args -seed $(or $(SEED),$(FIRST))

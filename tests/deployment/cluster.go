@@ -30,6 +30,8 @@ const (
 type Cluster struct {
 	Config
 	Servers []*Server
+
+	evicted []string // the IDs of the stores that gatherLeaders keeps free of leaders
 }
 
 // Server is a process that accepts clients.

@@ -57,12 +57,30 @@ func (c *Cluster) gatherLeaders(t *testing.T) {
 		const storeAt = "SELECT store_id FROM information_schema.tikv_store_status WHERE address = ?"
 		var store string
 		require.NoError(t, s.DB.QueryRow(storeAt, addr(storePort+s.offset)).Scan(&store))
-		c.Ctl(t, "evict-leaders", store)
+		c.evictLeaders(t, store)
+		c.evicted = append(c.evicted, store)
 		t.Cleanup(func() {
+			c.evicted = nil
 			if c.Alive() {
 				c.Ctl(t, "evict-leaders", store, "--cancel")
 			}
 		})
-		c.await(t, "SELECT COUNT(*) = 0 FROM information_schema.tikv_region_peers WHERE is_leader AND store_id = ?", store)
+	}
+}
+
+func (c *Cluster) evictLeaders(t *testing.T, store string) {
+	c.Ctl(t, "evict-leaders", store)
+	c.await(t, "SELECT COUNT(*) = 0 FROM information_schema.tikv_region_peers WHERE is_leader AND store_id = ?", store)
+}
+
+// TransferLeaders moves all leaders off the store with the given ID. Gathered leaders return later. Calls must not overlap.
+func (c *Cluster) TransferLeaders(t *testing.T, store string) {
+	for _, other := range c.evicted {
+		c.Ctl(t, "evict-leaders", other, "--cancel")
+	}
+	c.evictLeaders(t, store)
+	c.Ctl(t, "evict-leaders", store, "--cancel")
+	for _, other := range c.evicted {
+		c.Ctl(t, "evict-leaders", other)
 	}
 }

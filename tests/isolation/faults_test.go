@@ -1,0 +1,95 @@
+package isolation
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/deployment"
+)
+
+// faultWeights makes kills rare, because the locks of a dead gateway last for many seconds.
+var faultWeights = map[string]int{"transfer": 5, "split": 5, "kill": 1}
+
+// faults disturbs a cluster, with one fault at a time. A fault also hits the idioms that run in parallel. Nil does nothing.
+type faults struct {
+	cluster *deployment.Cluster
+	choices []string // each name as often as its weight says
+
+	mu     sync.Mutex
+	counts map[string]int
+	splits map[string]bool // the index keys at which regions were split
+}
+
+func newFaults(t *testing.T, c *deployment.Cluster, names string) *faults {
+	if names == "" {
+		return nil
+	}
+	require.Positive(t, c.Nodes, "-faults needs a seed whose cluster has nodes")
+	f := &faults{cluster: c, counts: map[string]int{}, splits: map[string]bool{}}
+	for name := range strings.SplitSeq(names, ",") {
+		require.Positive(t, faultWeights[name], "unknown fault %q: want transfer, split or kill", name)
+		f.choices = append(f.choices, slices.Repeat([]string{name}, faultWeights[name])...)
+	}
+	return f
+}
+
+func (f *faults) String() string {
+	if f == nil {
+		return "none"
+	}
+	return fmt.Sprint(f.counts)
+}
+
+func (f *faults) kills() bool { return f != nil && slices.Contains(f.choices, "kill") }
+
+// suspend delays other faults until its result is called.
+func (f *faults) suspend() (resume func()) {
+	if f == nil {
+		return func() {}
+	}
+	f.mu.Lock()
+	return sync.OnceFunc(f.mu.Unlock)
+}
+
+// inject returns when a random fault is over. The caller has suspended other faults.
+func (f *faults) inject(r *run) {
+	if f == nil {
+		return
+	}
+	name, tables := f.choices[r.random.IntN(len(f.choices))], r.tables()
+	table, server := tables[r.random.IntN(len(tables))], f.cluster.Server(r.random.Uint64())
+	f.counts[name]++
+	r.record(nil, name+" begins")
+	switch name {
+	case "transfer":
+		f.cluster.TransferLeaders(r.T, r.administer(fmt.Sprintf(`SELECT leader_store_id FROM information_schema.tikv_region_status
+			WHERE db_name = DATABASE() AND table_name = '%s' ORDER BY leader_store_id DESC`, table))[0])
+	case "split":
+		r.splitRows(table)
+		f.splitIndex(r, table)
+	case "kill":
+		require.NoError(r, server.Kill())
+		server.Restart(r.T)
+	}
+	r.record(nil, name+" ends")
+}
+
+// splitIndex splits the key range of a table's first or second index at an integer. SQL has no statement for that.
+func (f *faults) splitIndex(r *run, table string) {
+	const query = "SELECT tidb_table_id FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = '%s'"
+	id, err := strconv.ParseUint(r.administer(fmt.Sprintf(query, table))[0], 10, 64)
+	require.NoError(r, err)
+	const sign, intFlag = 1 << 63, 3
+	key := fmt.Sprintf("hex:%x%016x%x%016x%02x%016x", "t", sign|id, "_i", sign|(1+r.random.Uint64N(2)),
+		intFlag, sign|r.random.Uint64N(splitLimit))
+	if !f.splits[key] {
+		f.splits[key] = true
+		f.cluster.Ctl(r.T, "split", key)
+	}
+}
