@@ -65,6 +65,7 @@ var actions = []feature[func(*generator)]{
 	{"SQL mode", 5, func(g *generator) { g.command("SET sql_mode = "+g.oneOf("''", "DEFAULT", "DEFAULT"), unchanged) }},
 	{"clock", 8, (*generator).setClock},
 	{"contention", 25, (*generator).contend},
+	{"contention for ranges", 60, (*generator).contendForRanges},
 	{"lock probe", 20, (*generator).probeLocks},
 	{"without foreign key checks", 1, (*generator).changeUnchecked},
 	{"LOCK TABLES", 2, (*generator).changeLockedTable},

@@ -78,6 +78,7 @@ func (g *generator) instantiate(d *draft, prepared bool) step {
 		g.avoided[unchangedUpsert.name]++
 	}
 	s.nested = u.usesView || u.called != 0 || strings.Count(d.sql, "SELECT") > 1
+	s.forUpdate = d.locking && !strings.HasSuffix(d.sql, " FOR SHARE") || u.called != 0 // a function may have a locking clause
 	s.writes = d.targets | g.sideEffectsOf(d, u)
 	if d.locking || s.writes != 0 {
 		s.locks = s.reads | g.lockedByChanging(s.writes)

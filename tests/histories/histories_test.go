@@ -71,9 +71,9 @@ func runHistory(t *testing.T, c *cluster, seed uint64, excluded *regexp.Regexp, 
 	}
 	r, err := newReplay(c)
 	require.NoError(t, err)
-	g := newGenerator(seed, excluded, r.run)
+	g := newGenerator(seed, c.rangeLocks, excluded, r.run)
 	g.generate(*steps)
-	sum.add(g, r.failure)
+	sum.add(g, r)
 	require.NoError(t, r.close())
 	if r.failure == nil {
 		return
@@ -92,19 +92,22 @@ func runHistory(t *testing.T, c *cluster, seed uint64, excluded *regexp.Regexp, 
 type totals struct {
 	mu                  sync.Mutex
 	statements, refused int
+	rivals, waits       int
 	silent, withAnError int
 	avoided             map[string]int // by the name of the rule
 }
 
-func (s *totals) add(g *generator, f *failure) {
+func (s *totals) add(g *generator, r *replay) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.statements += g.statements
 	s.refused += g.refused
+	s.rivals += r.rivals
+	s.waits += r.waits
 	for name, n := range g.avoided {
 		s.avoided[name] += n
 	}
-	switch {
+	switch f := r.failure; {
 	case f == nil:
 	case f.silent:
 		s.silent++
@@ -119,5 +122,6 @@ func (s *totals) String() string {
 		avoided = append(avoided, fmt.Sprintf("%s %d", name, s.avoided[name]))
 	}
 	return fmt.Sprintf("%d generated statements, of which %d failed on both sides; %d silent differences, %d with an error",
-		s.statements, s.refused, s.silent, s.withAnError) + "\navoided: " + strings.Join(avoided, ", ")
+		s.statements, s.refused, s.silent, s.withAnError) +
+		fmt.Sprintf("\n%d had a rival, and %d waited for it\navoided: ", s.rivals, s.waits) + strings.Join(avoided, ", ")
 }

@@ -38,20 +38,48 @@ func (g *generator) contend() {
 	t := pick(g, g.tablesOf((d.targets|g.sideEffectsOf(d, u))&^g.log.set))
 	rival := &draft{targets: t.set, assigned: t.named("n")}
 	g.require(!t.hasTrigger("UPDATE") && !t.isUnique(rival.assigned[0]) && len(t.checks) == 0)
-	g.avoid(unlockedRead, d.sources != "" || u.called != 0)
-	g.avoid(waitForParent, !d.inserts && !d.deletes && t.set.overlaps(d.targets) && mentions(d.sql, "n") &&
+	state := g.schedule[g.session]
+	readsOthers := d.sources != "" || u.called != 0
+	g.avoid(unlockedRead, readsOthers && !state.locksSearches())
+	g.avoid(waitForParent, !state.rangeLocks && !d.inserts && !d.deletes && t.set.overlaps(d.targets) && mentions(d.sql, "n") &&
 		slices.ContainsFunc(g.tablesOf(d.targets|g.sideEffectsOf(d, u)), func(child *relation) bool { return child.references(t.set) }))
-	g.avoid(waitUnderSerializable, g.schedule[g.session].isolation == serializable)
+	g.avoid(waitUnderSerializable, !state.rangeLocks && state.isolation == serializable)
 	g.endTransactions()
 	g.command("BEGIN", begins)
 	s := g.instantiate(d, false)
+	s.anyRival = readsOthers
 	first := g.between(1, 10)
 	s.rival = fmt.Sprintf("UPDATE %s SET n = IFNULL(n, 0) %% 12 + 1 WHERE id BETWEEN %d AND %d", t.name, first, first+g.between(0, 6))
 	g.emit(s)
 }
 
-// runContended runs a step on the subject while its rival holds locks. If the step waits for them, the rival commits, and also runs
-// on the reference. Otherwise the rival rolls back.
+// contendForRanges runs a change or a locking read, also in autocommit mode, while a rival has made any change to a table that it
+// uses. The rival may thus have inserted rows into the ranges that the statement searches, or moved rows into or out of them.
+func (g *generator) contendForRanges() {
+	g.require(g.schedule[g.session].locksSearches())
+	g.endTransactions()
+	var s step
+	if g.percent(25) {
+		d := g.plainQuery()
+		d.locking, d.sql = true, d.sql+g.oneOf(" FOR UPDATE", " FOR SHARE")
+		s = g.instantiate(d, g.percent(10))
+		g.avoid(partlyLockingRead, s.nested)
+	} else {
+		s = g.instantiate(g.change(), g.percent(10))
+		g.require(s.kind == change)
+	}
+	rival := g.instantiate(g.changeOf(pick(g, g.tablesOf(s.locks&^g.log.set)), changes), false)
+	g.require(rival.kind == change)
+	if g.percent(60) {
+		g.command("BEGIN", begins)
+	}
+	s.rival, s.anyRival = rival.sql, true
+	g.emit(s)
+}
+
+// runContended runs a step on the subject while its rival holds locks. If the step waits for them, the rival commits, and runs
+// before the step on the reference. So it does if the step locks its searches and has not waited, because the rival's changes must
+// then be irrelevant to it. Otherwise the rival rolls back.
 func (r *replay) runContended(s step) outcome {
 	const (
 		pollInterval = 2 * time.Millisecond
@@ -59,9 +87,17 @@ func (r *replay) runContended(s step) outcome {
 			WHERE current_holding_trx_id = (SELECT id FROM information_schema.tidb_trx WHERE session_id = CONNECTION_ID())`
 	)
 	rival := r.subject.connections[auditor]
-	if !r.agree(rival.exec("BEGIN; "+s.rival), outcome{}) {
+	changed := rival.exec("BEGIN; " + s.rival)
+	if !s.anyRival && !r.agree(changed, outcome{}) {
 		return outcome{}
 	}
+	r.ask(auditor, "SELECT COUNT(*) FROM log") // a snapshot waits for the intents that a change by key takes in the background
+	commit := func() {
+		r.agree(rival.exec("COMMIT"), outcome{})
+		r.agree(changed, r.reference.connections[auditor].exec(s.rival))
+		clear(r.contents)
+	}
+	r.rivals++
 	done := make(chan outcome)
 	go func() { done <- r.subject.connections[s.session].run(s, s.sql) }()
 	poll := time.NewTicker(pollInterval)
@@ -69,12 +105,16 @@ func (r *replay) runContended(s step) outcome {
 	for {
 		select {
 		case ours := <-done:
-			r.agree(rival.exec("ROLLBACK"), outcome{})
+			if r.schedule[s.session].locksSearches() {
+				commit()
+			} else {
+				r.agree(rival.exec("ROLLBACK"), outcome{})
+			}
 			return ours
 		case <-poll.C:
 			if len(r.ask(auditor, waiters)) > 0 || r.failure != nil {
-				r.agree(rival.exec("COMMIT"), r.reference.connections[auditor].exec(s.rival))
-				clear(r.contents)
+				r.waits++
+				commit()
 				return <-done
 			}
 		}

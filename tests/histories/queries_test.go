@@ -105,10 +105,15 @@ var lockingClauses = []feature[string]{
 
 func (g *generator) readable() *relation { return pick(g, slices.Concat(g.tables, g.tables, g.views)) }
 
-func (g *generator) query() *draft {
+func (g *generator) plainQuery() *draft {
 	f, x, y := choose(g, queries), source{g.readable(), "x"}, source{g.readable(), "y"}
 	d := f.build(g, x, y)
 	d.kind, d.feature, d.folded = query, f.name, d.folded || x.folded || y.folded
+	return d
+}
+
+func (g *generator) query() *draft {
+	d := g.plainQuery()
 	if d.locking = g.percent(15) || g.schedule[g.session].open && g.percent(30); d.locking {
 		d.sql += choose(g, lockingClauses).build
 	}

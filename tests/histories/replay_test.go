@@ -26,6 +26,7 @@ type replay struct {
 	schedule           schedule
 	script             []step
 	failure            *failure
+	rivals, waits      int // the steps with a rival, and those of them that have waited
 
 	contents map[string]rows // what the current session has last read of the subject's tables, while that is certain to be valid
 }
@@ -39,7 +40,8 @@ func newReplay(c *cluster) (*replay, error) {
 	if err != nil {
 		return nil, errors.Join(err, subject.drop())
 	}
-	return &replay{cluster: c, subject: subject, reference: reference, contents: map[string]rows{}}, nil
+	return &replay{cluster: c, subject: subject, reference: reference, schedule: newSchedule(c.rangeLocks),
+		contents: map[string]rows{}}, nil
 }
 
 func (r *replay) close() error {

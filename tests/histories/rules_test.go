@@ -13,14 +13,15 @@ type rule struct{ name, reason string }
 // The rules of the schedule.
 var (
 	lockWait = &rule{"lock wait",
-		"MySQL also locks gaps and the rows that a scan rejects, so only one of the servers might wait."}
+		"The plans decide which rows and gaps of a table are locked, so only one of the servers might wait. Rivals test the waits."}
 	levelWithinTransaction = &rule{"level within a transaction",
 		"The schedule keeps one isolation level for a session and its open transaction."}
 	uncertainSnapshot = &rule{"uncertain snapshot",
 		"MySQL takes the snapshot when a plan first reads a row. If a transaction has also written a table that others have changed " +
 			"since, it may see two rows with one unique key, and the index that it reads decides which it finds."}
 	serializedEarlier = &rule{"serialized earlier",
-		"Documented: a SERIALIZABLE transaction may miss the rows that others have inserted since its first statement."}
+		"Documented: without range locks, a SERIALIZABLE transaction may miss the rows that others have inserted since its first " +
+			"statement."}
 	partlyLockingRead = &rule{"partly locking read",
 		"Whether a view or subquery in a locking read sees the snapshot or the latest rows depends on whether MySQL merges it."}
 	changeInQuery = &rule{"change within a query",
@@ -67,15 +68,16 @@ var (
 	indexUnderUpdate = &rule{"index under a joined update",
 		"If a joined UPDATE scans an index on a generated column that it changes, MySQL meets rows again and repeats their triggers."}
 	waitForParent = &rule{"wait for a parent",
-		"Documented: a statement that waits only for a parent row goes on with the rows that it has selected before."}
+		"Documented: without range locks, a statement that waits only for a parent row keeps the rows that it has selected before."}
 	zeroDate = &rule{"zero date",
 		"Documented: ALTER TABLE keeps the zero date that IGNORE has stored for NULL, but MySQL refuses to copy it."}
 	nullFromJoin = &rule{"NULL from a join",
 		"If MySQL buffers the rows of a joined UPDATE, it may store 0 for NULL in a NOT NULL column, even in strict mode."}
 	unlockedRead = &rule{"unlocked read before a wait",
-		"Documented: there are no gap locks, so a statement that waits need not see the rival's changes of rows that it only reads."}
+		"Without range locks, and under READ COMMITTED as in MySQL, a statement that waits need not see the rival's changes of " +
+			"rows that it only reads."}
 	waitUnderSerializable = &rule{"wait under SERIALIZABLE",
-		"Documented: a transaction whose reads the rival has changed fails (1213)."}
+		"Documented: without range locks, a transaction whose reads the rival has changed fails (1213)."}
 	duplicateInCascade = &rule{"duplicate in a cascade",
 		"InnoDB cascades a new key before it checks it. If it is a duplicate in the child too, even IGNORE and handlers cannot " +
 			"suppress the error (1761)."}

@@ -7,11 +7,19 @@ const (
 )
 
 // schedule follows the sessions' transactions, to admit only steps that wait for no lock and have one right result. It tracks locks
-// by table, because the servers lock different rows and gaps. A history therefore needs no goroutines, and a seed repeats it.
+// by table, because the servers lock different rows and gaps. A seed therefore repeats a history. Only steps with rivals wait.
 type schedule [auditor + 1]sessionState
 
+func newSchedule(rangeLocks bool) (s schedule) {
+	for i := range s {
+		s[i].rangeLocks = rangeLocks
+	}
+	return s
+}
+
 type sessionState struct {
-	isolation string // empty for the default, REPEATABLE READ
+	rangeLocks bool
+	isolation  string // empty for the default, REPEATABLE READ
 	transaction
 }
 
@@ -20,6 +28,7 @@ type transaction struct {
 	optimistic   bool
 	tablesLocked bool // by LOCK TABLES
 	locks        tableSet
+	exclusive    tableSet // those of locks in which other transactions cannot share rows
 	writes       tableSet
 	started      bool     // it has run a statement that may have taken the snapshot
 	hasSnapshot  bool     // it has certainly taken the snapshot
@@ -37,6 +46,17 @@ func (s *sessionState) locksOf(next step) tableSet {
 	return next.locks
 }
 
+// exclusiveOf returns those of locksOf in which the step's locks may be exclusive.
+func (s *sessionState) exclusiveOf(next step) tableSet {
+	if s.rangeLocks && next.kind == query && next.writes == 0 && next.rival == "" && !next.forUpdate {
+		return 0
+	}
+	return s.locksOf(next)
+}
+
+// locksSearches reports whether changes and locking reads lock all that they read, including absent rows.
+func (s *sessionState) locksSearches() bool { return s.rangeLocks && s.isolation != readCommitted }
+
 // uncertain returns the tables for which a read without locks has no single right result.
 func (s *sessionState) uncertain() tableSet {
 	if s.hasSnapshot {
@@ -49,18 +69,22 @@ func (s *sessionState) uncertain() tableSet {
 func (s *schedule) forbids(next step) *rule {
 	own := &s[next.session]
 	exclusive := next.kind == definition || next.transition == locksTables
-	if next.rival != "" && (!own.open || own.optimistic || own.started || own.locks != 0) {
+	if next.rival != "" && (own.optimistic || own.started || own.locks != 0) {
 		return lockWait
 	}
+	if next.rival != "" && !own.locksSearches() && (!own.open || next.anyRival) {
+		return unlockedRead
+	}
 	for i, other := range s {
-		if exclusive && other.open || i != next.session && (other.tablesLocked || other.locks.overlaps(own.locksOf(next))) {
+		conflicts := other.locks.overlaps(own.exclusiveOf(next)) || other.exclusive.overlaps(own.locksOf(next))
+		if exclusive && other.open || i != next.session && (other.tablesLocked || conflicts) {
 			return lockWait
 		}
 	}
 	switch {
 	case own.open && next.isolation != "":
 		return levelWithinTransaction
-	case own.isolation == serializable && own.locksOf(next).overlaps(own.outdated):
+	case !own.rangeLocks && own.isolation == serializable && own.locksOf(next).overlaps(own.outdated):
 		return serializedEarlier
 	case next.kind == query && next.reads.overlaps(own.uncertain()) && (next.locks == 0 || next.nested):
 		return uncertainSnapshot
@@ -83,14 +107,15 @@ func (s *schedule) advance(next step) {
 		snapshot, optimistic := next.transition == beginsWithSnapshot, next.transition == beginsOptimistic
 		own.transaction = transaction{
 			open: snapshot || optimistic || next.transition == begins, tablesLocked: next.transition == locksTables,
-			started: snapshot, hasSnapshot: snapshot, optimistic: optimistic, locks: own.locksOf(next),
+			started: snapshot, hasSnapshot: snapshot, optimistic: optimistic, locks: own.locksOf(next), exclusive: own.exclusiveOf(next),
 		}
 	case !own.open:
 		s.publish(next.writes)
 	case next.reads|next.locks != 0:
 		own.locks |= own.locksOf(next)
+		own.exclusive |= own.exclusiveOf(next)
 		own.writes |= next.writes
-		if next.rival != "" {
+		if next.rival != "" && !own.locksSearches() {
 			s.publish(next.writes)
 		}
 		// After a change, compareTables reads the snapshot.
@@ -102,15 +127,17 @@ func (s *schedule) advance(next step) {
 // publish records that changes of some tables may have been committed.
 func (s *schedule) publish(tables tableSet) {
 	for i := range s {
-		if other := &s[i]; other.started && other.isolation != readCommitted || other.open && other.isolation == serializable {
+		switch other := &s[i]; {
+		case other.isolation == serializable && other.rangeLocks: // its queries read the latest rows
+		case other.started && other.isolation != readCommitted, other.open && other.isolation == serializable:
 			other.outdated |= tables
 		}
 	}
 }
 
 // admits reports whether a whole script breaks no rule of the schedule.
-func admits(script []step) bool {
-	var s schedule
+func admits(script []step, rangeLocks bool) bool {
+	s := newSchedule(rangeLocks)
 	for _, next := range script {
 		if s.forbids(next) != nil {
 			return false

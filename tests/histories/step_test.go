@@ -46,6 +46,7 @@ type step struct {
 	template string // if not empty, this is prepared and executed with args, instead of sql
 	args     []any
 	rival    string // see replay.runContended
+	anyRival bool   // the step or its rival is one for which a search must lock absent rows and sources
 
 	uncounted bool // the affected rows are not compared
 	ordered   bool // the order of the rows is defined
@@ -55,6 +56,7 @@ type step struct {
 	isolation  string   // the level that the step sets
 	reads      tableSet // the tables that a query names
 	locks      tableSet // the tables whose rows it may lock at any isolation level
+	forUpdate  bool     // it is a query with exclusive locks
 	writes     tableSet
 	nested     bool // it has a subquery, a view or a stored function that reads
 
@@ -85,7 +87,7 @@ func format(script []step) string {
 			fmt.Fprintf(&b, "-- session %d\n", session)
 		}
 		if s.rival != "" {
-			fmt.Fprintf(&b, "-- Another transaction runs this, and commits if the next statement waits: %s\n", s.rival)
+			fmt.Fprintf(&b, "-- Another transaction runs this, and ends when the next statement waits or ends: %s\n", s.rival)
 		}
 		switch {
 		case s.template != "":
