@@ -161,7 +161,7 @@ func (c *change) run() (res *dml.Result, err error) {
 		if err := c.readSpeculatively(); err != nil {
 			return res, err
 		}
-		if !c.s.txn.UsesRangeLocks() || c.fillsNewTable { // the latter is not run again, and nobody sees it before it ends
+		if !c.s.txn.UsesRangeLocks() || c.fillsNewTable { // the latter is not run again, and is invisible until it ends
 			return c.write()
 		}
 		err = c.lockRows(transaction.Change, record.ExclusiveLock(c.s.vars), reads, func() (none record.Keys, err error) {

@@ -37,19 +37,21 @@
 //
 // # Inside
 //
-// A Client finds regions and keeps them in a cache, retries with back-off, and resolves the locks of dead transactions. It calls stores
-// through the interface Store, and New connects it with whatever implements that: the gateway calls stores of its own process
-// directly. Time and randomness come in through Options, so that a seeded simulation can run the same code. Package storage/txn
-// describes the store's side of the protocol.
+// A Client finds regions and keeps them in a cache, retries with back-off, and resolves the locks of dead transactions. It calls
+// stores through the interface Store, and New connects it with whatever implements that: the gateway calls stores of its own
+// process directly. Time and randomness come in through Options, so that a seeded simulation can run the same code. Package
+// storage/txn describes the store's side of the protocol.
 //
-// A transaction has three timestamps. Its start timestamp names it and its locks. Its read timestamp is that of its snapshot, or a later
-// one for a statement that locks. Its commit timestamp is above both. The first may be an unused, slightly old one, and the snapshot may
-// be chosen only at the first read (deferredsnapshot.go). A node reads its own followers after a read barrier (localread.go).
+// A transaction has three timestamps. Its start timestamp names it and its locks. Its read timestamp is that of its snapshot, or a
+// later one for a statement that locks. Its commit timestamp is above both. The first may be an unused, slightly old one, and the
+// snapshot may be chosen only at the first read (deferredsnapshot.go). A node reads its own followers after a read barrier
+// (localread.go).
 //
-// Writes stay in a buffer until Commit. A large buffer spills to disk (Options.Spill), and a bulk write flushes it to the stores instead.
+// Writes stay in a buffer until Commit. A large buffer spills to disk (Options.Spill), and a bulk write flushes it to the stores
+// instead.
 //
-// Whatever a transaction depends on has a lock that makes others wait, a check at commit, or both. Stores may lose any lock that is not
-// a prewrite's, so only the checks provide safety:
+// Whatever a transaction depends on has a lock that makes others wait, a check at commit, or both. Stores may lose any lock that is
+// not a prewrite's, so only the checks provide safety:
 //
 //	dependency             lock                  check at commit
 //	---------------------  --------------------  ----------------------------------------------------------
@@ -63,15 +65,16 @@
 // SQL statements with range locks use the third row for SERIALIZABLE and for foreign keys. The fourth and fifth serve transactions
 // without them. A heartbeat keeps the primary lock and the range locks alive.
 //
-// One driver, the committer, decides each outcome. It prewrites, gets the commit timestamp, runs the checks at that timestamp, and commits
-// the primary key. The other keys follow in the background. It takes a shorter way where it can:
+// One driver, the committer, decides each outcome. It prewrites, gets the commit timestamp, runs the checks at that timestamp, and
+// commits the primary key. The other keys follow in the background. It takes a shorter way where it can:
 //
-//	one phase     one region has all keys, or one store leads all their regions. With checks, that store must also lead what was read,
-//	              and run beside the leading placement driver (storevalidation.go).
+//	one phase     one region has all keys, or one store leads all their regions. With checks, that store must also lead
+//	              what was read, and run beside the leading placement driver (storevalidation.go).
 //	async commit  the keys are few, and nothing is checked between the phases.
 //
 // A reader that meets a lock asks for the status of its transaction. It pushes the commit timestamp of a live one above its own
-// snapshot if it can, and otherwise waits. The outcome of a commit is undetermined only if a request that could commit lost its response.
+// snapshot if it can, and otherwise waits. The outcome of a commit is undetermined only if a request that could commit lost its
+// response.
 //
 // Source of the protocol: Peng and Dabek, "Large-scale Incremental Processing Using Distributed Transactions and
 // Notifications" (OSDI 2010), with TiKV's additions (pessimistic locks, min_commit_ts, one-phase commit, async commit).

@@ -10,8 +10,8 @@ import (
 )
 
 // A range lock waits for the uncommitted writes in its range, but stores know only of those whose keys are locked. A transaction
-// therefore takes an intent (storage.RangeIntent) on each key that it writes without a lock, such as an entry of a non-unique index.
-// Intents serve only to make others wait. The prewrite checks each key against range locks anyway.
+// therefore takes an intent (storage.RangeIntent) on each key that it writes without a lock, such as an entry of a non-unique
+// index. Intents serve only to make others wait. The prewrite checks each key against range locks anyway.
 
 // intents are those of a transaction. rangeLocks.mu guards them.
 type intents struct {

@@ -132,7 +132,9 @@ func (call rangeCall) send(ctx context.Context, bo *Backoff, b rangeBatch, mayWa
 }
 
 // resolve removes the locks of transactions that have ended, and reports whether another one is in the way.
-func (call rangeCall) resolve(ctx context.Context, bo *Backoff, locks []*kvrpcpb.LockInfo, deadline time.Time) (alive bool, err error) {
+func (call rangeCall) resolve(
+	ctx context.Context, bo *Backoff, locks []*kvrpcpb.LockInfo, deadline time.Time,
+) (alive bool, err error) {
 	if call.brief {
 		return true, nil
 	}
@@ -163,8 +165,8 @@ func (s *rangeLocks) request(op kvrpcpb.Op, ranges []storage.ReadRange) *kvrpcpb
 	}
 }
 
-// noteStore records that the leader of r may get a lock. Locks never move to another store, so only those stores need to hear of the
-// transaction again.
+// noteStore records that the leader of r may get a lock. Locks never move to another store, so only those stores need to hear of
+// the transaction again.
 func (s *rangeLocks) noteStore(r *Region, unreplaced bool) {
 	s.requested.Store(true)
 	s.mu.Lock()
@@ -197,7 +199,7 @@ func (s *rangeLocks) renew(ctx context.Context) {
 	s.mu.Lock()
 	stores := slices.Clone(s.stores)
 	s.mu.Unlock()
-	s.tell(ctx, stores, storage.OpRenewRanges, anyRange)
+	s.broadcast(ctx, stores, storage.OpRenewRanges, anyRange)
 }
 
 // release removes all range locks of the transaction. Others may wait for them, so they are gone when it returns, unless that would
@@ -205,7 +207,7 @@ func (s *rangeLocks) renew(ctx context.Context) {
 func (s *rangeLocks) release() {
 	s.stopFlush()
 	if stores := s.forget(); stores != nil {
-		s.tell(s.t.c.ctx, stores, storage.OpReleaseRanges, anyRange)
+		s.broadcast(s.t.c.ctx, stores, storage.OpReleaseRanges, anyRange)
 	}
 }
 
@@ -217,7 +219,7 @@ func (s *rangeLocks) releaseCommitted(store uint64) {
 	s.mu.Unlock()
 	if stores := s.forget(); unreplaced {
 		stores = slices.DeleteFunc(stores, func(r *Region) bool { return r.Leader.GetStoreId() == store && !late })
-		s.tell(s.t.c.ctx, stores, storage.OpReleaseRanges, anyRange)
+		s.broadcast(s.t.c.ctx, stores, storage.OpReleaseRanges, anyRange)
 	}
 }
 
@@ -235,9 +237,9 @@ func (s *rangeLocks) forget() (stores []*Region) {
 	return stores
 }
 
-// tell sends an operation that cannot fail to the leaders of regions. It gives up on a store after releaseMax. The locks there then
-// expire.
-func (s *rangeLocks) tell(ctx context.Context, regions []*Region, op kvrpcpb.Op, ranges []storage.ReadRange) {
+// broadcast sends an operation that cannot fail to the leaders of regions. It gives up on a store after releaseMax. The locks there
+// then expire.
+func (s *rangeLocks) broadcast(ctx context.Context, regions []*Region, op kvrpcpb.Op, ranges []storage.ReadRange) {
 	if len(regions) == 0 {
 		return
 	}

@@ -79,7 +79,9 @@ func newRangeTree() *rangeTree {
 
 // addRange retains the keys of r.
 func addRange(tree *rangeTree, r storage.ReadRange) {
-	tree.Update(r.Start, r.End, func(s rangeState) rangeState { return rangeState{max(s.mode, r.Mode), min(cmp.Or(s.ts, r.TS), r.TS)} })
+	tree.Update(r.Start, r.End, func(s rangeState) rangeState {
+		return rangeState{max(s.mode, r.Mode), min(cmp.Or(s.ts, r.TS), r.TS)}
+	})
 }
 
 func listRanges(tree *rangeTree) (list []storage.ReadRange) {
@@ -202,8 +204,8 @@ func (s *rangeLocks) toCheck() []storage.ReadRange {
 	return listRanges(s.protected)
 }
 
-// check returns *SerializationError unless the transaction can be serialized at ts as far as ranges are concerned. It waits only for a
-// moment, because the transaction may have prewritten.
+// check returns *SerializationError unless the transaction can be serialized at ts as far as ranges are concerned. It waits only
+// for a moment, because the transaction may have prewritten.
 func (s *rangeLocks) check(ctx context.Context, ranges []storage.ReadRange, ts uint64) error {
 	if len(ranges) == 0 {
 		return nil
@@ -224,8 +226,8 @@ func (s *rangeLocks) check(ctx context.Context, ranges []storage.ReadRange, ts u
 	return err
 }
 
-// RangeLocker takes the range locks of one statement, which reads first and locks afterwards. If a range has changed in between, the
-// locks stay and the caller reads again. Its next attempt then meets no change.
+// RangeLocker takes the range locks of one statement, which reads first and locks afterwards. If a range has changed in between,
+// the locks stay and the caller reads again. Its next attempt then meets no change.
 //
 // Such locks are provisional, because nothing depends on them yet. The statement avoids waiting while it holds any: the transaction
 // in its way may be about to change an index entry that they cover. It releases them, waits, and begins again. After backOffsMax
@@ -329,7 +331,7 @@ func (l *RangeLocker) Close() {
 	s.mu.Unlock()
 	l.provisional = nil
 	for part := range slices.Chunk(unused, lockKeysMax) {
-		s.tell(l.t.c.ctx, stores, storage.OpUnlockRanges, part)
+		s.broadcast(l.t.c.ctx, stores, storage.OpUnlockRanges, part)
 	}
 }
 

@@ -1,14 +1,16 @@
-// Package txn runs the commands of distributed transactions on one store: the storage side of the Percolator protocol. Package kvclient
-// describes the other side.
+// Package txn runs the commands of distributed transactions on one store: the storage side of the Percolator protocol. Package
+// kvclient describes the other side.
 //
-// Manager has one method for each RPC, named like it. Outcomes that belong to the protocol, such as locks and conflicts, are inside the
-// responses. The error of a method is a *storage.RegionError, the context's error, storage.ErrUndetermined, or a failure of the store.
+// Manager has one method for each RPC, named like it. Outcomes that belong to the protocol, such as locks and conflicts, are inside
+// the responses. The error of a method is a *storage.RegionError, the context's error, storage.ErrUndetermined, or a failure of the
+// store.
 //
 // # Commits
 //
-// Prewrite puts the values of a transaction behind locks on its keys. One of them, the primary, decides: the transaction is committed
-// once Commit has turned that lock into a write record, whatever happens to its client. A client that meets an abandoned lock asks for
-// the primary (CheckTxnStatus), which rolls an expired transaction back. It then finishes the other keys accordingly (ResolveLock).
+// Prewrite puts the values of a transaction behind locks on its keys. One of them, the primary, decides: the transaction is
+// committed once Commit has turned that lock into a write record, whatever happens to its client. A client that meets an abandoned
+// lock asks for the primary (CheckTxnStatus), which rolls an expired transaction back. It then finishes the other keys accordingly
+// (ResolveLock).
 //
 //	variant         the transaction is committed when                             file
 //	--------------  ------------------------------------------------------------  -------------
@@ -30,9 +32,9 @@
 // so that commands on one key see each other's results, and each writes all or nothing. A command that cannot name its keys takes a
 // range latch (rangelatch.go). No command holds a latch while it waits for a lock.
 //
-// Reads take no latches. Every reader passes Concurrency instead, which raises max_ts and shows it the keys that are being prewritten.
-// A store that chooses a commit timestamp chooses it above max_ts, so no commit appears below a read that has been served. A read
-// barrier does the same for a reader of a follower (readbarrier.go).
+// Reads take no latches. Every reader passes Concurrency instead, which raises max_ts and shows it the keys that are being
+// prewritten. A store that chooses a commit timestamp chooses it above max_ts, so no commit appears below a read that has been
+// served. A read barrier does the same for a reader of a follower (readbarrier.go).
 //
 // # Isolation of transactions
 //
@@ -45,21 +47,22 @@
 //	shared       writers, but no other share  likewise                                  the prewrite looks for a change
 //	range        see storage.RangeMode        in the leader's memory                    the commit scans for a change
 //
-// So a lock in memory only makes others wait, and a check at commit provides the safety. Locks on keys are replicated before a planned
-// change of leader or bounds (handover.go), and when one transaction has many. Range locks follow only a split (rangetable.go).
+// So a lock in memory only makes others wait, and a check at commit provides the safety. Locks on keys are replicated before a
+// planned change of leader or bounds (handover.go), and when one transaction has many. Range locks follow only a split
+// (rangetable.go).
 //
-// Manager.grant decides on each new lock on a key, and rangeRequest on each range. They cannot miss each other, because the one runs
-// under the key's latch and the other under a range latch. With early lock release, a lock passes to the next transaction as soon as its
-// holder's commit is proposed (earlylock.go). That transaction cannot commit before its predecessor is durable.
+// Manager.grant decides on each new lock on a key, and rangeRequest on each range. They cannot miss each other, because the one
+// runs under the key's latch and the other under a range latch. With early lock release, a lock passes to the next transaction as
+// soon as its holder's commit is proposed (earlylock.go). That transaction cannot commit before its predecessor is durable.
 //
 // # Waits
 //
-// Requests for a key wait in its queue, oldest transaction first (lockwait.go). Requests for ranges wait in one queue, in which later
-// ones yield to earlier ones for a bounded time (rangequeue.go). A prewrite does not wait: it returns the lock in its way. If that is a
-// range lock, the client waits with a request for the range of the key.
+// Requests for a key wait in its queue, oldest transaction first (lockwait.go). Requests for ranges wait in one queue, in which
+// later ones yield to earlier ones for a bounded time (rangequeue.go). A prewrite does not wait: it returns the lock in its way. If
+// that is a range lock, the client waits with a request for the range of the key.
 //
-// Each wait is reported to the Detector, and the request that closes a cycle fails. A wait ends after ManagerOptions.LockWait at the
-// latest. The client then checks whether the holder is alive, and asks again.
+// Each wait is reported to the Detector, and the request that closes a cycle fails. A wait ends after ManagerOptions.LockWait at
+// the latest. The client then checks whether the holder is alive, and asks again.
 //
 // # Invariants
 //

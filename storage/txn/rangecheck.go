@@ -51,8 +51,8 @@ type keyLockSearch struct {
 	found   []blocker
 }
 
-// findKeyLocks returns the locks of other transactions on keys in ranges that conflict with their modes, or nil. It also returns the
-// snapshot that it has read, which the caller closes unless it is nil.
+// findKeyLocks returns the locks of other transactions on keys in ranges that conflict with their modes, or nil. It also returns
+// the snapshot that it has read, which the caller closes unless it is nil.
 func (m *Manager) findKeyLocks(
 	ctx context.Context, at leadership, region storage.Region, txn uint64, ranges []storage.ReadRange,
 ) (storage.Snapshot, []blocker, error) {

@@ -99,7 +99,8 @@ func (r *rangeRequest) run(ctx context.Context) error {
 	if err := r.attempt(ctx); err != nil || len(r.blockers) == 0 || limit == 0 {
 		return err
 	}
-	r.waiter = m.rangeLocks.enqueue(r.waiter.region, r.waiter.txn, cloneRanges(r.ranges), bytes.Clone(r.req.Context.GetResourceGroupTag()))
+	tag := bytes.Clone(r.req.Context.GetResourceGroupTag())
+	r.waiter = m.rangeLocks.enqueue(r.waiter.region, r.waiter.txn, cloneRanges(r.ranges), tag)
 	r.queued, r.since, r.cycle = true, m.opts.Now(), make(chan *mvcc.DeadlockError, 1)
 	returns := limit != time.Duration(r.req.WaitTimeout)*time.Millisecond // the client wants to wait longer
 	err := r.attemptUntil(ctx, m.opts.After(limit), returns)
@@ -141,17 +142,19 @@ func (r *rangeRequest) attemptUntil(ctx context.Context, timeout <-chan time.Tim
 	}
 }
 
-// await waits until another attempt is due. It tells the deadlock detector of the blockers after a delay; see reportDelayPerWaiter.
+// await waits until another attempt is due. It reports the blockers to the deadlock detector after a delay; see
+// reportDelayPerWaiter.
 func (r *rangeRequest) await(ctx context.Context, timeout <-chan time.Time) (timedOut bool, err error) {
 	m := r.m
 	queue := m.rangeLocks.noteBlockers(r.waiter, r.blockers, r.yield == 0)
 	r.withdrawReports()
 	var retry, report <-chan time.Time
-	if r.yield > 0 {
+	switch delay := min(time.Duration(queue-1)*reportDelayPerWaiter, reportDelayMax); {
+	case r.yield > 0:
 		retry = m.opts.After(min(r.yield, comeBackDelay))
-	} else if delay := min(time.Duration(queue-1)*reportDelayPerWaiter, reportDelayMax); delay > 0 && m.opts.Now().Sub(r.since) < delay {
+	case delay > 0 && m.opts.Now().Sub(r.since) < delay:
 		report = m.opts.After(delay)
-	} else {
+	default:
 		r.report()
 	}
 	for {
@@ -203,7 +206,7 @@ func (r *rangeRequest) withdrawReports() {
 	})
 }
 
-// report tells the deadlock detector of new waits, unless the request is marked as one that is in no cycle.
+// report sends new waits to the deadlock detector, unless the request is marked as one that is in no cycle.
 func (r *rangeRequest) report() {
 	r.m.inherited.blocks(transactionsOf(r.blockers))
 	if r.req.IsFirstLock {
@@ -267,7 +270,8 @@ func (r *rangeRequest) grantUnderLatch(
 		return nil, nil, err
 	}
 	defer release()
-	if snap, r.blockers, err = r.m.findKeyLocks(ctx, at, RegionOf(r.req.Context), r.req.StartVersion, ranges); err == nil && r.blockers == nil {
+	snap, r.blockers, err = r.m.findKeyLocks(ctx, at, RegionOf(r.req.Context), r.req.StartVersion, ranges)
+	if err == nil && r.blockers == nil {
 		holder, err = r.grant(at, ranges)
 	}
 	return snap, holder, err

@@ -139,7 +139,8 @@ func TestRangeDeadlock(t *testing.T) {
 // FuzzParseRanges checks that a request is either refused, or is the encoding of the ranges that it yields.
 func FuzzParseRanges(f *testing.F) {
 	valid := storage.RangeMutations(storage.OpLockRanges, []storage.ReadRange{
-		{Start: []byte("a"), End: []byte("b"), Mode: storage.RangeShared, TS: 7}, {Start: []byte("b"), End: []byte("c"), Mode: storage.RangeIntent},
+		{Start: []byte("a"), End: []byte("b"), Mode: storage.RangeShared, TS: 7},
+		{Start: []byte("b"), End: []byte("c"), Mode: storage.RangeIntent},
 	})
 	f.Add(int32(valid[1].Op), valid[0].Key, valid[0].Value, valid[1].Key, valid[1].Value)
 	f.Add(int32(valid[1].Op), valid[1].Key, valid[1].Value, valid[0].Key, valid[0].Value)

@@ -142,7 +142,9 @@ func rangeOf(ranges []storage.ReadRange, key []byte) *storage.ReadRange {
 }
 
 // obstacles returns the range locks in the way of w, or else the request that it has to yield to, and for how much longer.
-func (t *rangeTable) obstacles(at leadership, w *rangeWaiter, yielded time.Duration) (list []blocker, yield time.Duration, err error) {
+func (t *rangeTable) obstacles(
+	at leadership, w *rangeWaiter, yielded time.Duration,
+) (list []blocker, yield time.Duration, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	region, stale := t.of(at)

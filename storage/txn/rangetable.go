@@ -224,7 +224,9 @@ func (r *regionRanges) blockers(txn uint64, ranges []storage.ReadRange) (list []
 
 // keyBlocker returns a transaction that has a conflicting range lock on a key, or 0. If queues is set, so that the request for the
 // key must not overtake others, it may also be one that waits for such a lock.
-func (t *rangeTable) keyBlocker(at leadership, txn uint64, key []byte, mode storage.RangeMode, queues bool) (other uint64, err error) {
+func (t *rangeTable) keyBlocker(
+	at leadership, txn uint64, key []byte, mode storage.RangeMode, queues bool,
+) (other uint64, err error) {
 	if t.readers.Load() == 0 && t.waiting.Load() == 0 {
 		return 0, nil
 	}

@@ -19,7 +19,8 @@ import (
 // These are the steps of the client's two phases, with in-memory locks in place of stored ones. The store only ever finds the reads
 // valid. In any doubt it prewrites as the request says, and the client validates.
 //
-// A read with a lock mode needs no scan while the store has held its range lock. Otherwise it must also be free of conflicting locks.
+// A read with a lock mode needs no scan while the store has held its range lock. Otherwise it must also be free of conflicting
+// locks.
 
 // validatedRegionsMax bounds the regions that a validation reads while it holds latches.
 const validatedRegionsMax = 64

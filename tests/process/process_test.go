@@ -87,8 +87,8 @@ func launched(processes ...*process) (list []*launch.Process) {
 	return list
 }
 
-// wait waits for the end of the process and returns its exit code, -1 for death by a signal. It logs the reason for a failure, which
-// then precedes the caller's assertion and the long reports of all processes.
+// wait waits for the end of the process and returns its exit code, -1 for death by a signal. It logs the reason for a failure,
+// which then precedes the caller's assertion and the long reports of all processes.
 func (p *process) wait(t *testing.T) int {
 	t.Helper()
 	err := p.Wait()

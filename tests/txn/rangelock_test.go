@@ -104,7 +104,8 @@ func TestRangeLockModes(t *testing.T) {
 	}
 }
 
-// TestRangeLockFindsChanges checks that a search that has waited for an insert learns of it, and keeps the range for its next attempt.
+// TestRangeLockFindsChanges checks that a search that has waited for an insert learns of it, and keeps the range for its next
+// attempt.
 func TestRangeLockFindsChanges(t *testing.T) {
 	t.Parallel()
 	ctx, c := context.Background(), start(t, 1)

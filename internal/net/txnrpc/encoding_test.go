@@ -35,7 +35,9 @@ func TestBarrierEncoding(t *testing.T) {
 // A piggyback reaches the store, and its results reach the client.
 func TestPiggybackEncoding(t *testing.T) {
 	client := &storage.Piggyback{Floor: true, Follower: 5, Regions: request.Regions, Validate: true}
-	client.Reads = []storage.ReadRange{{Start: []byte{1}, End: []byte{}, TS: 7}, {Start: []byte{2}, End: []byte{3}, Mode: storage.RangeShared}}
+	client.Reads = []storage.ReadRange{
+		{Start: []byte{1}, End: []byte{}, TS: 7}, {Start: []byte{2}, End: []byte{3}, Mode: storage.RangeShared},
+	}
 	store, earlyLocks, err := decodeRequestHeader(encodeRequestHeader(client, true))
 	require.NoError(t, err)
 	require.True(t, earlyLocks)

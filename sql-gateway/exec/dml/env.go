@@ -65,8 +65,8 @@ type Env struct {
 	MayBulk func() bool
 	// Guard protects the parents that rows are about to refer to. nil: nobody changes them, or COMMIT finds out.
 	Guard Guard
-	// Constraints, when not nil, protects the reads of unique and foreign key checks. It takes the place of Guard and of the references
-	// that COMMIT checks.
+	// Constraints, when not nil, protects the reads of unique and foreign key checks. It takes the place of Guard and of the
+	// references that COMMIT checks.
 	Constraints ConstraintReads
 	// ForeignKeyChecks is foreign_key_checks: writes obey foreign keys.
 	ForeignKeyChecks bool

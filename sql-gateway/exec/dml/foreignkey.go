@@ -25,8 +25,8 @@ import (
 // Parent rows are guarded until the transaction ends (Env.Guard). A guard acts as a shared lock: other transactions can reference
 // the parent too, but one that updates or deletes it waits. Likewise, writing a child waits for a transaction that is changing its
 // parent. COMMIT checks the references again, because guards can be lost when a store fails, and explicit optimistic transactions
-// take none. See kvclient.Reference. With range locks, Env.Constraints replaces both: a child shares the lock of its parent, and the
-// removal of a parent locks the range of its children.
+// take none. See kvclient.Reference. With range locks, Env.Constraints replaces both: a child shares the lock of its parent, and
+// the removal of a parent locks the range of its children.
 type foreignKeys struct {
 	tg       *target
 	c        *cascade

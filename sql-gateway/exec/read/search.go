@@ -10,11 +10,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
 
-// A statement with range locks tells its transaction.Search of each read, before the read begins. Stores do not say how far a scan
+// A statement with range locks adds each read to its transaction.Search, before the read begins. Stores do not say how far a scan
 // has come, so one that may stop early runs in the gateway.
 
-// trackedRowsMax is the estimated number of rows up to which a scan runs in the gateway for that reason. A longer one locks all of its
-// ranges.
+// trackedRowsMax is the estimated number of rows up to which a scan runs in the gateway for that reason. A longer one locks all of
+// its ranges.
 const trackedRowsMax = 1 << 17
 
 // LocksRanges implements exec.RangeLocker.
@@ -36,7 +36,8 @@ func (r *Reader) collect(ctx context.Context, req *exec.ReadRequest, mayTrack bo
 			}
 		}
 	case search.PassesLocked() && (req.Index == nil || req.Index.Clustered):
-	case mayTrack && req.Scanned <= trackedRowsMax && (search.KeepsRows() || req.StopsEarly && passesRows(req.DAG)) && !limitsGroups(req.DAG):
+	case mayTrack && req.Scanned <= trackedRowsMax && (search.KeepsRows() || req.StopsEarly && passesRows(req.DAG)) &&
+		!limitsGroups(req.DAG):
 		return search, nil
 	case req.Scanned > largeReadRows:
 		return nil, search.LockFirst(ctx, req.Ranges)

@@ -138,8 +138,8 @@ func (p *examinedPairs) Next() (key, val []byte, ok bool, err error) {
 	return key, val, ok, err
 }
 
-// pacedPairs gives a scan no more pairs than its limit needs, as long as all of them pass. After that it reads ahead by a fraction of
-// what has been read.
+// pacedPairs gives a scan no more pairs than its limit needs, as long as all of them pass. After that it reads ahead by a fraction
+// of what has been read.
 type pacedPairs struct {
 	kvclient.Iterator
 	limit, read uint64

@@ -12,8 +12,8 @@
 // Only this package moves the read timestamp of a session's transaction. A statement states its Intent, and the table in policy.go
 // decides what it sees and what it locks. Statement.Run executes one that changes or locks rows. It locks and reads, in one
 // request, the records whose keys the plan knows. After execution it locks the rows that were found in other ways. It retries the
-// statement if one of them has changed since it was read. With range locks, its Search also protects the key ranges that it has read,
-// which replaces the validation of SERIALIZABLE; see docs/internals/range-locks.md.
+// statement if one of them has changed since it was read. With range locks, its Search also protects the key ranges that it has
+// read, which replaces the validation of SERIALIZABLE; see docs/internals/range-locks.md.
 //
 // A historical transaction is read-only. It reads at an earlier timestamp, with the schema of that time, from any
 // replica (see historical.go).

@@ -7,12 +7,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// With range locks, a pessimistic statement takes intents on the keys that it writes without locking them, so that searches wait for
-// its rows; see kvclient.Txn.DeclareWrite. If it makes another lock request, it takes them at the same time.
+// With range locks, a pessimistic statement takes intents on the keys that it writes without locking them, so that searches wait
+// for its rows; see kvclient.Txn.DeclareWrite. If it makes another lock request, it takes them at the same time.
 //
 // An UPDATE or DELETE by primary key has its lock before it knows the index entries, and would need a second round trip. It takes
-// the intents in the background instead. To other transactions that is as if the statement had run a moment later. Its own transaction
-// could tell the difference only by a new snapshot or by a user-level lock, so it waits for its intents before both.
+// the intents in the background instead. To other transactions that is as if the statement had run a moment later. Its own
+// transaction could tell the difference only by a new snapshot or by a user-level lock, so it waits for its intents before both.
 
 // lockWritten locks the keys that the attempt has written or found, and takes the intents that it has declared.
 func (s *Statement) lockWritten(ctx context.Context, keys record.Keys) error {

@@ -47,8 +47,8 @@ func (s *State) nextIsolation() string {
 }
 
 // LocksReads reports whether plain queries in the statement's transaction lock the rows that they read, as MySQL's do under
-// SERIALIZABLE. Writers of these rows then wait. Phantoms are prevented by range locks. Without them they are found by validation, and
-// so are all conflicts of an optimistic transaction or of an autocommit statement; see kvclient.Txn.SetSerializable.
+// SERIALIZABLE. Writers of these rows then wait. Phantoms are prevented by range locks. Without them they are found by validation,
+// and so are all conflicts of an optimistic transaction or of an autocommit statement; see kvclient.Txn.SetSerializable.
 func (s *State) LocksReads() bool {
 	switch {
 	case s.autocommits():

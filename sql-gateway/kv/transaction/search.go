@@ -160,8 +160,8 @@ func (t *TableSearch) AddRanges(ctx context.Context, ranges ...kvclient.KeyRange
 	return t.s.LockRanges(ctx)
 }
 
-// PassesLocked reports whether scans of the table's records are left out. As in InnoDB, an UPDATE under READ COMMITTED waits only for
-// the rows whose committed versions match.
+// PassesLocked reports whether scans of the table's records are left out. As in InnoDB, an UPDATE under READ COMMITTED waits only
+// for the rows whose committed versions match.
 func (t *TableSearch) PassesLocked() bool { return t.passesLocked }
 
 // KeepsRows reports whether a scan should name the keys that it reads, because it would otherwise keep its ranges under READ

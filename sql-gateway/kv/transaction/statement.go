@@ -217,8 +217,8 @@ func (s *Statement) lockRecords(ctx context.Context, lock LockKind) (err error) 
 	return err
 }
 
-// collectRecords takes the place of the reads of a query that has only these records. An index entry that leads to one of them cannot
-// change without it.
+// collectRecords takes the place of the reads of a query that has only these records. An index entry that leads to one of them
+// cannot change without it.
 func (s *Statement) collectRecords(of *schema.Table, records [][]byte, lock LockKind) {
 	if of == nil && len(records) > 0 {
 		of = s.tableOf(records[0])

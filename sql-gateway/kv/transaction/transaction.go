@@ -94,8 +94,9 @@ func (t *Transaction) lostLock(err error) error {
 	return &kvclient.SerializationError{}
 }
 
-// commitError returns the error of a failed COMMIT. With range locks, a pessimistic transaction reports all conflicts as error 1213,
-// because 1205 would tell the client that it is still open. The duplicate key of an optimistic one may follow from an outdated read.
+// commitError returns the error of a failed COMMIT. With range locks, a pessimistic transaction reports all conflicts as error
+// 1213, because 1205 would tell the client that it is still open. The duplicate key of an optimistic one may follow from an
+// outdated read.
 func (t *Transaction) commitError(ctx context.Context, err error) error {
 	if !t.DeclaresWrites() {
 		if t.ranges && errors.As(err, new(*kvclient.KeyExistsError)) {

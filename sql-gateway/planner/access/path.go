@@ -154,8 +154,8 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 // lockedRowsMin is the least size that lockCost assumes of a table. A small one has as many gaps as others want to fill.
 const lockedRowsMin = 1000
 
-// lockCost is the cost to other transactions of the ranges that a path locks. A locked row counts like a lookup, so that an index wins
-// if it has at most about half of the table.
+// lockCost is the cost to other transactions of the ranges that a path locks. A locked row counts like a lookup, so that an index
+// wins if it has at most about half of the table.
 func (f *Finder) lockCost(rows float64, p *Path) float64 {
 	if !f.LocksRanges {
 		return 0

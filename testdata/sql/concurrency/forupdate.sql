@@ -106,7 +106,6 @@ one	11
 
 sql b ours
 UPDATE s SET t = 1 WHERE name = 'none';
-SELECT id FROM t WHERE id = 1 FOR UPDATE;
 BEGIN;
 SELECT id FROM t WHERE id = 1 FOR UPDATE NOWAIT;
 SELECT id FROM t WHERE id = 3 FOR UPDATE NOWAIT;
@@ -115,7 +114,6 @@ SELECT id FROM t FOR UPDATE OF nowhere;
 ROLLBACK;
 ----
 OK, 1 rows affected
-1
 OK, 0 rows affected
 ERROR 3572
 3
@@ -123,10 +121,25 @@ ERROR 3572
 ERROR 3568
 OK, 0 rows affected
 
+# Outside a transaction, a locking read waits only with range locks, as in MySQL.
+sql b ours without-range-locks
+SELECT id FROM t WHERE id = 1 FOR UPDATE;
+----
+1
+
+start b ours with-range-locks
+SELECT id FROM t WHERE id = 1 FOR UPDATE
+----
+waits
+
 sql a ours
 COMMIT;
 ----
 OK, 0 rows affected
+
+join b ours with-range-locks
+----
+1
 
 # Groups lock the rows that they are made of.
 sql a
