@@ -57,7 +57,7 @@ func TestDataLocksShowRanges(t *testing.T) {
 		{index("u", "u = 4"), "u|X,REC_NOT_GAP|4"},
 		{"select * from c where a = 'x' and b < 3 for update", "PRIMARY|X|(('x', NULL), ('x', 3))"},
 		{"select * from q force index (k) where k = 1 limit 1 for update", "k|X|[1, (1, 7)]; PRIMARY|X,REC_NOT_GAP|7"},
-		{"insert into q values (9, 2)", "k|X,INSERT_INTENTION|2; PRIMARY|X,REC_NOT_GAP|9"},
+		{"insert into q values (9, 2)", "PRIMARY|X,REC_NOT_GAP|9"},
 	} {
 		do(t, c.Conn, "begin", tc[0])
 		assert.ElementsMatch(t, strings.Split(tc[1], "; "), lines(t, c.Conn, locks), tc[0])

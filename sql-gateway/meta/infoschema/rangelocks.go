@@ -50,6 +50,13 @@ func rangeLocksBehind(
 
 func (l rangeLock) isPoint() bool { return bytes.Equal(l.End, kvclient.PointRange(l.Start).End) }
 
+// isImplicit reports whether l is an intent that blocks nothing. InnoDB does not list its implicit locks on index entries either.
+func (l rangeLock) isImplicit(waits []*deadlock.WaitForEntry) bool {
+	return l.Mode == kvclient.RangeIntent && !slices.ContainsFunc(waits, func(w *deadlock.WaitForEntry) bool {
+		return w.WaitForTxn == l.Txn && bytes.Compare(l.Start, w.Key) <= 0 && bytes.Compare(w.Key, l.End) < 0
+	})
+}
+
 // id returns ENGINE_LOCK_ID. That of a single key is the same as for a row lock.
 func (l rangeLock) id() string {
 	if l.isPoint() {

@@ -79,7 +79,7 @@ func dataLocks(ctx context.Context, r *request) error {
 		if l.isPoint() {
 			end = nil
 		}
-		if !granted[id] { // a transaction has one row for a single key
+		if !granted[id] && !l.isImplicit(waits) { // a transaction has one row for a single key
 			granted[id] = true
 			add(id, l.Txn, l.Start, end, l.mode(), "GRANTED")
 		}
@@ -88,6 +88,9 @@ func dataLocks(ctx context.Context, r *request) error {
 	for _, w := range waits { // a request has one entry per blocking transaction
 		if id := lockID(w.Txn, w.Key); id != last {
 			mode, _ := describeWait(src, w)
+			if mode == rangeMode(kvclient.RangeIntent) && granted[lockID(w.WaitForTxn, w.Key)] { // no gap is in its way
+				mode = lockMode(false)
+			}
 			add(id, w.Txn, w.Key, nil, mode, "WAITING")
 			last = id
 		}
