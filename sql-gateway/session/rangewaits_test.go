@@ -131,7 +131,11 @@ func TestRangeWaitsAreLockWaits(t *testing.T) {
 			requireCode(t, mysql.ErrQueryInterrupted, <-done)
 
 			prepare(1)
-			requireCode(t, mysql.ErrLockWaitTimeout, tryExec(t, waiter.Conn, tc.waits))
+			if err := tryExec(t, waiter.Conn, tc.waits); tc.waits == "commit" { // it has rolled back
+				requireCode(t, mysql.ErrLockDeadlock, err)
+			} else {
+				requireCode(t, mysql.ErrLockWaitTimeout, err)
+			}
 			if strings.HasPrefix(tc.waits, "select") {
 				prepare(3600)
 				requireCode(t, mysql.ErrLockAcquireFailAndNoWaitSet, tryExec(t, waiter.Conn, tc.waits+" nowait"))
