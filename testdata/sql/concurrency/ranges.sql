@@ -89,9 +89,10 @@ OK, 1 rows affected
 # A COMMIT that times out has rolled back, which error 1205 would not say.
 sql a ours with-range-locks
 BEGIN;
-SELECT id FROM t WHERE k = 16 FOR UPDATE;
+SELECT id FROM t FORCE INDEX (k) WHERE k = 16 FOR UPDATE;
 ----
 OK, 0 rows affected
+no rows
 
 sql b ours with-range-locks
 SET innodb_lock_wait_timeout = 1;
