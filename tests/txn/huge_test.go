@@ -143,11 +143,18 @@ func TestLocksOfHugeTransactions(t *testing.T) {
 		require.Equal(t, padded("second"), get(t, reader.Client, "huge/2000"))
 	})
 
-	t.Run("a writer resolves them at once", func(t *testing.T) {
+	t.Run("a writer resolves its own key at once", func(t *testing.T) {
 		committer := newGatedClient(t, c)
 		committer.commitHuge(t, "third")
 		put(t, committer.Client, "huge/2000", "overwritten")
+		ts, err := committer.TS(t.Context())
+		require.NoError(t, err)
+		locks, err := committer.Locks(t.Context(), hugeRange, ts, hugeKeys)
+		require.NoError(t, err)
+		require.Len(t, locks, hugeKeys-2)
+		committer.open()
 		unlocked(t, committer.Client)
+		require.Equal(t, "overwritten", get(t, committer.Client, "huge/2000"))
 		require.Equal(t, padded("third"), get(t, committer.Client, "huge/2001"))
 	})
 
