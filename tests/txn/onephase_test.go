@@ -45,7 +45,9 @@ func TestOnePhaseOverRegions(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	counters := []string{"a", "h", "p"}
 	require.NoError(t, c.Split(ctx, keys("h", "p")))
-	put(t, c, "a", "0", "h", "0", "p", "0")
+	put(t, c, "a", "0", "h", "0", "p", "0") // it may take two phases, because the regions are new
+	unlocked(t, c)
+	dialer.n.Store(0)
 
 	increment := func() {
 		txn := beginPessimistic(t, c)
