@@ -102,7 +102,7 @@ type situation struct {
 	level       level
 	pessimistic bool
 	ranges      bool // the transaction uses range locks
-	keepsRows   bool // it keeps no ranges locked, because the session's level is READ COMMITTED
+	noGapLocks  bool // it keeps no ranges locked, because the session's level is READ COMMITTED
 	intent      Intent
 	attempt     attempt
 	nested      bool // the statement belongs to a trigger or function
@@ -185,7 +185,7 @@ func (s situation) rangeLock() rangeLock {
 		return noRanges
 	case lock == LockAtCommit:
 		return checkRanges
-	case s.keepsRows:
+	case s.noGapLocks:
 		return awaitRanges
 	default:
 		return lockRanges

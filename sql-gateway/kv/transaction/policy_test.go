@@ -56,7 +56,7 @@ func TestRangeLockPolicy(t *testing.T) {
 		{pessimistic: true, intent: Change}:                                         noRanges,
 		{ranges: true, pessimistic: true, intent: Query}:                            noRanges,
 		{ranges: true, intent: Change}:                                              checkRanges,
-		{ranges: true, pessimistic: true, intent: Change, keepsRows: true}:          awaitRanges,
+		{ranges: true, pessimistic: true, intent: Change, noGapLocks: true}:         awaitRanges,
 		{ranges: true, pessimistic: true, intent: LockingRead}:                      lockRanges,
 		{ranges: true, pessimistic: true, intent: LockingRead, level: serializable}: lockRanges,
 	} {

@@ -24,7 +24,7 @@ func (s *State) NewAccess(intent Intent) Access { return Access{intent, s.txn ==
 
 // situation returns the facts that follow from the transaction and the intent.
 func (t *Transaction) situation(intent Intent) situation {
-	in := situation{pessimistic: t.Pessimistic, ranges: t.ranges, keepsRows: t.keepsRows, intent: intent, fixed: t.fixed.Load()}
+	in := situation{pessimistic: t.Pessimistic, ranges: t.ranges, noGapLocks: t.noGapLocks, intent: intent, fixed: t.fixed.Load()}
 	if t.readCommitted {
 		in.level = readCommitted
 	} else if t.Serializable() {

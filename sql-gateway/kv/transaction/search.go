@@ -104,7 +104,7 @@ func (s *Search) table(id int64) *TableSearch {
 		t.ignored = true
 	case target:
 		t.passesLocked = s.how == awaitRanges && st.Sources == UpdateSources
-	case st.Txn.keepsRows:
+	case st.Txn.noGapLocks:
 		t.ignored, t.lasting = st.Sources < AllSources, true
 	default:
 		t.ignored = st.Sources == NoSources

@@ -192,7 +192,7 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string, mayDefer
 	s.txn = &Transaction{
 		Txn: kv, Pessimistic: mode == Pessimistic, since: time.Now(), known: known, ranges: ranges,
 		readCommitted: s.MultiStatement() && mode == Pessimistic && readsCommitted(isolation),
-		keepsRows:     readsCommitted(isolation),
+		noGapLocks:    readsCommitted(isolation),
 	}
 	return s.txn, nil
 }

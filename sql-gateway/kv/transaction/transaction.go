@@ -41,7 +41,7 @@ type Transaction struct {
 	// readCommitted is true if each statement reads the data committed when it starts. It is set only for pessimistic transactions.
 	readCommitted bool
 	ranges        bool             // it uses range locks
-	keepsRows     bool             // its isolation level is READ COMMITTED, even if it is an autocommit statement
+	noGapLocks    bool             // its isolation level is READ COMMITTED, even if it is an autocommit statement
 	fixed         atomic.Bool      // the client depends on the snapshot; see RecordRead
 	known         *schema.Snapshot // a schema that is not newer than the snapshot; see Knows
 	overtaken     overtakenRows
