@@ -31,3 +31,9 @@ OK, 4 rows affected
 4
 4
 4
+
+# A word that no row has is no division by zero.
+sql
+UPDATE post SET body = 'dark' WHERE MATCH (title) AGAINST ('berry') OR id = 2;
+----
+OK, 1 rows affected

@@ -153,7 +153,11 @@ func (s *search) squaredIDF(rowsWithTerm *scalar.Expr) (*scalar.Expr, error) {
 	}
 	// A word that is in every row gets a tiny but positive weight, so that its rows still match.
 	const minRatio = 1.0001
-	ratio, err := s.b.Arithmetic(opcode.Div, realConst(all), rowsWithTerm)
+	divisor, err := s.b.Function("nullif", []*scalar.Expr{rowsWithTerm, realConst(0)})
+	if err != nil {
+		return nil, err
+	}
+	ratio, err := s.b.Arithmetic(opcode.Div, realConst(all), divisor)
 	if err != nil {
 		return nil, err
 	}
