@@ -74,7 +74,8 @@ func Interrupted(ctx context.Context, err error) *mysql.SQLError {
 		return nil
 	}
 	cause := context.Cause(ctx)
-	if !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, cause) {
+	waited := errors.As(err, new(*kvclient.LockTimeoutError)) // an autocommit statement would have been run again
+	if !waited && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, cause) {
 		return nil
 	}
 	runaway := new(resourcegroup.RunawayError)
