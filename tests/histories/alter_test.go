@@ -153,6 +153,7 @@ func (g *generator) replaceTable() {
 
 func (g *generator) addColumn(t *relation, c *column) (string, func()) {
 	g.avoid(partitionedGeometry, t.partitioning != nil && c.family == geometries)
+	g.avoid(addedGeometry, g.judged && c.notNull && c.family == geometries)
 	position := ""
 	if c.expression == "" {
 		position = g.oneOf("", " FIRST", " AFTER n")

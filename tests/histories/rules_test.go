@@ -51,6 +51,8 @@ var (
 		"Documented: partitioned tables cannot have indexes on JSON arrays."}
 	partitionedGeometry = &rule{"partitioned geometry",
 		"Documented: as in MySQL, partitioned tables cannot have geometry columns."}
+	addedGeometry = &rule{"added geometry",
+		"MySQL ignores the default of a new NOT NULL geometry column, and fails with error 1138 if the table has rows."}
 	zoneOfView = &rule{"zone of a view",
 		"Documented: a materialized view keeps the time zone of its creation, but the reference's plain view uses the reader's."}
 )
