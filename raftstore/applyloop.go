@@ -350,6 +350,7 @@ func (l *applyLoop) publishRegions() {
 	}
 	for _, m := range l.merges {
 		m.target.safe.reset(m.target.at.index)
+		m.target.mergedAt.Store(new(l.store.clock.Now()))
 		l.store.observer.OnMerge(m.from, m.to)
 		list = append(list, shaped{p: m.source, isGone: true})
 	}

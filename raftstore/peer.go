@@ -82,6 +82,8 @@ type peer struct {
 	damaged atomic.Bool
 	// diverged: the data differs from that of the other replicas, see consistency.go. It implies damaged.
 	diverged atomic.Bool
+	// mergedAt is when the region last got the keys of another one, or nil. Apply loop.
+	mergedAt atomic.Pointer[time.Time]
 	// checkpoint is the index of the last checkpoint that was applied. Apply loop.
 	checkpoint atomic.Uint64
 	// replayEnd is the end of the log when the raft node was made. Write loop.
@@ -110,6 +112,7 @@ type role struct {
 	alone bool
 	// lease: nobody else can be elected before.
 	lease time.Time
+	tenure
 }
 
 // core is the part of a peer that its write loop owns.
@@ -117,6 +120,7 @@ type core struct {
 	rn       *raft.RawNode
 	log      *raftlog.Storage
 	term     uint64
+	tenure   tenure
 	leaderID uint64
 	isLeader bool
 	touched  bool // in the loop's list of peers to look at
@@ -221,7 +225,9 @@ func (p *peer) initCore(log *raftlog.Storage) error {
 		return fmt.Errorf("region %d: %w", p.regionID, err)
 	}
 	p.rn = rn
-	p.term = log.HardState().Term
+	if p.term = log.HardState().Term; p.tenure.termSeen.IsZero() {
+		p.tenure.termSeen = p.store.clock.Now()
+	}
 	p.setSole()
 	p.publishLog()
 	p.replayEnd.Store(p.logEnd.Load())
@@ -268,7 +274,7 @@ func (p *peer) publishLog() {
 
 // publishRole makes the peer's place known, keeping the lease while it leads in the same term.
 func (p *peer) publishRole(lease time.Time) {
-	r := &role{term: p.term, leader: p.findPeer(p.leaderID), isLeader: p.isLeader}
+	r := &role{term: p.term, leader: p.findPeer(p.leaderID), isLeader: p.isLeader, tenure: p.tenure}
 	if p.isLeader {
 		r.ready = p.appliedTerm == p.term
 		r.always = p.onlyVoter()

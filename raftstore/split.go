@@ -186,6 +186,8 @@ func (l *applyLoop) createChild(a *applier, child *metapb.Region) error {
 	p := l.store.newPeer(child.Id, peerOnStore(child, l.store.cfg.StoreID).Id)
 	p.at, p.current = start, child
 	p.inheritDivergence(a.p)
+	p.tenure.termSeen = a.p.role.Load().termSeen
+	p.mergedAt.Store(a.p.mergedAt.Load())
 	p.applied.Store(start.index)
 	p.safe.ts = a.p.safeTS() // what is committed there at or below it was so in the parent
 	l.created = append(l.created, &createdPeer{p: p, region: child, campaign: a.p.role.Load().isLeader || len(child.Peers) == 1})

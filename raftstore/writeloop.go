@@ -388,7 +388,9 @@ func (l *writeLoop) tick() {
 func (p *peer) onStateChange() {
 	st := p.raftState()
 	wasLeader, wasTerm := p.isLeader, p.term
-	p.term, p.leaderID = st.Term, st.Lead
+	if p.term, p.leaderID = st.Term, st.Lead; p.term != wasTerm {
+		p.tenure.enter(wasTerm, p.term, p.store.clock.Now())
+	}
 	if p.leaderID != raft.None {
 		p.yielded = 0
 	}
