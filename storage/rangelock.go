@@ -6,6 +6,8 @@ import (
 	"errors"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/codec/tablekey"
 )
 
 // RangeMode is a set of modes in which a transaction locks a key range. docs/internals/range-locks.md has the design.
@@ -64,6 +66,31 @@ const (
 	// transaction and key, and begin at the key primary_lock of the transaction start_version. The last page is empty.
 	OpListRanges
 )
+
+// Uninterrupted is a flag in the pessimistic actions of a prewrite. The transaction must not commit if it has lost a lock, and
+// another one may have had a conflicting lock since. The abort message then begins with LockInterrupted.
+const (
+	Uninterrupted   kvrpcpb.PrewriteRequest_PessimisticAction = 1 << 8
+	LockInterrupted                                           = "LockInterrupted"
+)
+
+// SetUninterruptedCheck gives OpCheckRanges the condition of Uninterrupted, in a field that has no other meaning for ranges.
+func SetUninterruptedCheck(req *kvrpcpb.PessimisticLockRequest, on bool) { req.CheckExistence = on }
+
+// IsUninterruptedCheck returns the value of SetUninterruptedCheck.
+func IsUninterruptedCheck(req *kvrpcpb.PessimisticLockRequest) bool { return req.CheckExistence }
+
+// EscalateRange widens a bounded range to the records or the index of the table that it begins in. Other ranges stay as they are.
+func EscalateRange(start, end []byte) (lower, upper []byte) {
+	n := tablekey.IndexPrefixLen
+	if len(start) >= tablekey.RecordPrefixLen && start[tablekey.RecordPrefixLen-1] == 'r' {
+		n = tablekey.RecordPrefixLen
+	}
+	if len(start) < n || start[0] != 't' {
+		return start, end
+	}
+	return start[:n:n], MaxKey(tablekey.PrefixNext(start[:n]), end)
+}
 
 // IsRangeOp reports whether op is an operation on range locks.
 func IsRangeOp(op kvrpcpb.Op) bool { return op >= OpLockRanges && op <= OpListRanges }

@@ -139,9 +139,7 @@ func (d *Detector) run() {
 func (d *Detector) handle(t task) {
 	if d.leading() {
 		d.disconnect()
-		if chain := d.enter(t.kind, t.wait); chain != nil {
-			d.answer(t.wait, chain)
-		}
+		d.enter(t.kind, t.wait, func(chain []*deadlockpb.WaitForEntry) { d.answer(t.wait, chain) })
 		return
 	}
 	d.report(t)
@@ -163,17 +161,16 @@ func (d *Detector) leading() bool {
 	return true
 }
 
-// enter makes a report part of the graph and returns the circle that it closes.
-func (d *Detector) enter(kind deadlockpb.DeadlockRequestType, w *deadlockpb.WaitForEntry) []*deadlockpb.WaitForEntry {
+// enter makes a report part of the graph. found is as for txn.WaitGraph.Detect.
+func (d *Detector) enter(kind deadlockpb.DeadlockRequestType, w *deadlockpb.WaitForEntry, found func([]*deadlockpb.WaitForEntry)) {
 	switch kind {
 	case deadlockpb.DeadlockRequestType_Detect:
-		return d.graph.Detect(w)
+		d.graph.Detect(w, found)
 	case deadlockpb.DeadlockRequestType_CleanUpWaitFor:
 		d.graph.Done(w)
 	case deadlockpb.DeadlockRequestType_CleanUp:
 		d.graph.Forget(w.Txn)
 	}
-	return nil
 }
 
 // answer tells a wait of this store, if it still lasts, that it closes a circle.

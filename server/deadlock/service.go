@@ -32,13 +32,29 @@ func (s *Service) GetWaitForEntries(context.Context, *deadlockpb.WaitForEntriesR
 	return resp, nil
 }
 
-// Detect implements deadlock.DeadlockServer: it takes the reports of another store and answers those that close a circle. A
-// store that does not lead the first region, or ceases to, ends the stream with FailedPrecondition.
+// Detect implements deadlock.DeadlockServer: it takes the reports of another store and answers those that are victims. A store that
+// does not lead the first region, or ceases to, ends the stream with FailedPrecondition.
 func (s *Service) Detect(stream deadlockpb.Deadlock_DetectServer) error {
+	answers, ended := make(chan *deadlockpb.DeadlockResponse, queueMax), make(chan error, 1)
+	go func() { ended <- s.receive(stream, answers) }()
 	for {
-		if !s.detector.leading() {
-			return status.Error(codes.FailedPrecondition, "this store is not the leader of the deadlock detector")
+		select {
+		case answer := <-answers:
+			if err := stream.Send(answer); err != nil {
+				return err
+			}
+		case err := <-ended:
+			for err == nil && len(answers) > 0 {
+				err = stream.Send(<-answers)
+			}
+			return err
 		}
+	}
+}
+
+// receive enters reports until the stream ends. A report of another stream may make one of them a victim.
+func (s *Service) receive(stream deadlockpb.Deadlock_DetectServer, answers chan<- *deadlockpb.DeadlockResponse) error {
+	for s.detector.leading() {
 		req, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -47,18 +63,17 @@ func (s *Service) Detect(stream deadlockpb.Deadlock_DetectServer) error {
 			return err
 		}
 		if !s.detector.leading() {
-			continue
+			break
 		}
-		chain := s.detector.enter(req.Tp, &req.Entry)
-		if chain == nil {
-			continue
-		}
-		last := chain[len(chain)-1]
-		err = stream.Send(&deadlockpb.DeadlockResponse{
-			Entry: req.Entry, DeadlockKey: last.Key, DeadlockKeyHash: last.KeyHash, WaitChain: chain,
+		s.detector.enter(req.Tp, &req.Entry, func(chain []*deadlockpb.WaitForEntry) {
+			last := chain[len(chain)-1]
+			select {
+			case answers <- &deadlockpb.DeadlockResponse{
+				Entry: req.Entry, DeadlockKey: last.Key, DeadlockKeyHash: last.KeyHash, WaitChain: chain,
+			}:
+			default: // the wait is reported again after its time limit
+			}
 		})
-		if err != nil {
-			return err
-		}
 	}
+	return status.Error(codes.FailedPrecondition, "this store is not the leader of the deadlock detector")
 }

@@ -46,7 +46,8 @@ type observer struct {
 	ctx     context.Context // done when the store stops
 	pd      *pdclient.Client
 	locks   *txn.Concurrency
-	txn     *txn.Manager // set before replication starts
+	txn     *txn.Manager     // set before replication starts
+	raft    *raftstore.Store // likewise
 	columns *columnar.Store
 	log     *slog.Logger
 }
@@ -67,7 +68,7 @@ func (o *observer) OnLeader(region *metapb.Region, term uint64) {
 	for !o.locks.Synced(region.GetId(), term) {
 		ts, err := o.pd.TS(o.ctx)
 		if err == nil {
-			o.locks.SetSynced(region.GetId(), term, ts)
+			o.locks.SetSyncedAfter(region.GetId(), term, ts, o.raft.PreviousTerm(region.GetId(), term))
 			return
 		}
 		o.log.Warn("cannot get a timestamp for a new leader; retrying", "region", region.GetId(), "err", err)
@@ -91,7 +92,7 @@ func (o *observer) OnSplit(s raftstore.Split) {
 	o.txn.Split(s.RegionID, s.Term, s.Regions, s.FirstTerm)
 }
 
-func (o *observer) OnMerge(_, target *metapb.Region) { o.locks.Extend(target.GetId()) }
+func (o *observer) OnMerge(_, target *metapb.Region) { o.txn.Merge(target.GetId()) }
 
 // OnApplied passes changes to the columnar segments.
 func (o *observer) OnApplied(w storage.AppliedWrite) { o.columns.Applied(w) }

@@ -321,7 +321,7 @@ func (s *Store) openRaft(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("open store %d: %w", s.id, err)
 	}
-	s.raft = raft
+	s.raft, observer.raft = raft, raft
 	s.opened(raft.Stop)
 	if err := s.member.Bind(raft); err != nil {
 		return err

@@ -23,6 +23,7 @@ func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error
 	if err := s.txn.LockIntents(ctx); err != nil { // the next holder expects to wait for the transaction's rows
 		return datum.Datum{}, err
 	}
+	s.txn.RelyOnLocks()
 	if name == "release_all_locks" {
 		return datum.NewInt64(int64(s.gw.UserLocks.ReleaseAll(s.id))), nil
 	}

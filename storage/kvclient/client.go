@@ -122,6 +122,8 @@ type Client struct {
 	beats      sync.WaitGroup
 	beating    context.Context
 	stopBeat   context.CancelFunc
+
+	intentQueue intentQueue
 }
 
 // New makes a client of a cluster that is reached by other means than those of Open, such as one in the same process.

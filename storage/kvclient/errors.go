@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/storage"
 )
 
 // WriteConflictError says that another transaction committed a key of this one after it started. Running the
@@ -135,6 +137,8 @@ func keyError(e *kvrpcpb.KeyError) error {
 		return &DeadlockError{Deadlock: e.Deadlock}
 	case strings.HasPrefix(e.GetAbort(), "PessimisticLock"):
 		return fmt.Errorf("%w (%s)", ErrRolledBack, e.Abort) // the lock, or the whole transaction, is gone
+	case strings.HasPrefix(e.GetAbort(), storage.LockInterrupted):
+		return &SerializationError{}
 	case e.GetAbort() != "":
 		return textError(e.Abort, "transaction aborted: ")
 	case e.GetRetryable() != "":

@@ -18,15 +18,13 @@ type intents struct {
 	pending     []storage.ReadRange // declared, and not yet in a request
 	intentBytes int
 	escalated   map[string]bool // the indexes that are pending or locked as a whole
-	// cancelFlush ends the goroutine of LockIntentsLater, and is nil if there is none. sending is not nil while that has a request
-	// in progress, and is closed afterwards.
+	queued      bool            // the client's intentQueue is to start a flush
+	// cancelFlush ends the goroutine of the flush, and is nil if there is none. sending is not nil while that has a request in
+	// progress, and is closed afterwards.
 	cancelFlush context.CancelFunc
 	sending     chan struct{}
 	cancelled   bool // a request may arrive after the commit
 }
-
-// intentDelay is how long LockIntentsLater waits. A short transaction commits before that, and needs no request.
-const intentDelay = 2 * time.Millisecond
 
 // DeclareWrite notes that a pessimistic transaction has written a key that it does not lock. LockIntents takes an intent on it. The
 // key must not change.
@@ -37,7 +35,7 @@ func (t *Txn) DeclareWrite(key []byte) {
 	defer s.mu.Unlock()
 	r := pointRange(key)
 	if s.intentBytes += rangeBytes(r); s.intentBytes > rangeBytesMax {
-		if r = escalate(r); s.escalated[string(r.Start)] {
+		if r.Start, r.End = storage.EscalateRange(r.Start, r.End); s.escalated[string(r.Start)] {
 			return
 		}
 		if s.escalated == nil {
@@ -116,37 +114,47 @@ func (s *rangeLocks) rolledBack() {
 	s.dropUnwritten()
 }
 
-// LockIntentsLater is LockIntents in the background, after intentDelay. It goes on waiting until the transaction needs the intents
-// itself. The transaction does not wait for it, so it cannot be part of a deadlock.
+// LockIntentsLater is LockIntents in the background, after a delay; see intentQueue. It goes on waiting until the transaction needs
+// the intents itself. The transaction does not wait for it, so it cannot be part of a deadlock.
 func (t *Txn) LockIntentsLater() {
 	s := &t.ranges
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.pending) == 0 || s.cancelFlush != nil {
+	if len(s.pending) == 0 || s.queued || s.cancelFlush != nil {
 		return
 	}
 	s.requested.Store(true)
-	ctx, cancel := context.WithCancel(t.c.beating)
-	s.cancelFlush = cancel
-	t.c.spawn(func(context.Context) {
-		for delay := intentDelay; t.c.opts.Sleep(ctx, delay) == nil; {
-			sending := s.beginSending(ctx)
-			if sending == nil {
-				return
-			}
+	s.queued = true
+	t.c.queueIntents(s)
+}
+
+// startFlush takes the pending intents in the background, unless stopFlush has been called since LockIntentsLater.
+func (s *rangeLocks) startFlush() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.queued {
+		return
+	}
+	c := s.t.c
+	ctx, cancel := context.WithCancel(c.beating)
+	s.queued, s.cancelFlush = false, cancel
+	c.spawn(func(context.Context) {
+		for sending := s.beginSending(ctx); sending != nil; sending = s.beginSending(ctx) {
 			call := s.newCall(storage.OpLockRanges, txnLifeMax)
-			if call.hidden = true; s.lockPending(ctx, call) != nil { // Commit reports a lasting failure
-				delay = heartbeatEvery
-			}
+			call.hidden = true
+			err := s.lockPending(ctx, call)
 			s.mu.Lock()
 			s.sending = nil
 			s.mu.Unlock()
 			close(sending)
+			if err != nil && c.opts.Sleep(ctx, heartbeatEvery) != nil { // Commit reports a lasting failure
+				return
+			}
 		}
 	})
 }
 
-// beginSending returns nil if the goroutine of LockIntentsLater is to end.
+// beginSending returns nil if the flush is to end.
 func (s *rangeLocks) beginSending(ctx context.Context) chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -162,10 +170,11 @@ func (s *rangeLocks) beginSending(ctx context.Context) chan struct{} {
 	return s.sending
 }
 
-// stopFlush ends the goroutine of LockIntentsLater. What it has not locked is pending when stopFlush returns.
+// stopFlush ends the work of LockIntentsLater. What it has not locked is pending when stopFlush returns.
 func (s *rangeLocks) stopFlush() {
 	s.mu.Lock()
 	sending := s.sending
+	s.queued = false
 	if s.cancelFlush != nil {
 		s.cancelFlush()
 		s.cancelFlush = nil

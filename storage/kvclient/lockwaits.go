@@ -2,7 +2,6 @@ package kvclient
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"time"
 
@@ -35,8 +34,7 @@ func (c *Client) LockWaits(ctx context.Context) ([]*deadlock.WaitForEntry, error
 	return out, nil
 }
 
-// LockRequest describes a request for pessimistic locks. Stores return a request's resource group tag with its waits, so the
-// description travels in that tag, as TiDB's statement digest does.
+// LockRequest describes a request for pessimistic locks.
 type LockRequest struct {
 	Since  time.Time // when the request was first sent, by the clock of its client
 	Shared bool
@@ -44,24 +42,8 @@ type LockRequest struct {
 	Range storage.RangeMode
 }
 
-// A tag is a zero byte, with which no protobuf message of another client begins, a byte with Shared in its lowest bit and Range
-// above that, and Since in microseconds.
-const lockTagLen = 10
-
-func (r LockRequest) tag() (tag [lockTagLen]byte) {
-	if tag[1] = byte(r.Range) << 1; r.Shared {
-		tag[1] |= 1
-	}
-	binary.BigEndian.PutUint64(tag[2:], uint64(r.Since.UnixMicro()))
-	return tag
-}
-
 // LockRequestOf describes the request of an entry of LockWaits. ok is false if another client library or release 0.4.0 sent it.
 func LockRequestOf(w *deadlock.WaitForEntry) (r LockRequest, ok bool) {
-	tag := w.ResourceGroupTag
-	if len(tag) != lockTagLen || tag[0] != 0 {
-		return r, false
-	}
-	since := time.UnixMicro(int64(binary.BigEndian.Uint64(tag[2:])))
-	return LockRequest{Since: since, Shared: tag[1]&1 == 1, Range: storage.RangeMode(tag[1] >> 1)}, true
+	tag, ok := storage.DecodeWaitTag(w.ResourceGroupTag)
+	return LockRequest{Since: tag.Since, Shared: tag.Shared, Range: tag.Range}, ok
 }

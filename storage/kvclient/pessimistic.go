@@ -355,7 +355,7 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 type lockMessage struct {
 	req       kvrpcpb.PessimisticLockRequest
 	context   inline.Value[kvrpcpb.Context]
-	tag       [lockTagLen]byte
+	tag       [storage.WaitTagLen]byte
 	mutation  [1]kvrpcpb.Mutation
 	mutations [1]*kvrpcpb.Mutation
 	// sent is set once the request has gone to another process.
@@ -375,7 +375,7 @@ func (m *lockMessage) release() {
 func (l *lockCall) message(keys [][]byte) *lockMessage {
 	t := l.t
 	msg := lockMessages.Get().(*lockMessage)
-	msg.tag = LockRequest{Since: t.c.opts.Now(), Shared: l.mode == lockedWith}.tag()
+	msg.tag = storage.WaitTag{Since: t.c.opts.Now(), Shared: l.mode == lockedWith, Weight: t.ranges.weight(len(keys))}.Encode()
 	req := &msg.req
 	*req = kvrpcpb.PessimisticLockRequest{
 		PrimaryLock: l.p.primary, StartVersion: t.startTS, ForUpdateTs: cmp.Or(l.since, l.p.forUpdateTS), MinCommitTs: l.minCommitTS(),

@@ -214,6 +214,9 @@ func (cm *committer) request(items []int32) *kvrpcpb.PrewriteRequest {
 		for i, at := range items {
 			e := &cm.buf.entries[at]
 			req.PessimisticActions[i] = pessimisticAction(e)
+			if cm.rangeLocks.uninterrupted.Load() {
+				req.PessimisticActions[i] |= storage.Uninterrupted
+			}
 			if ts := e.grant.conflictTS(); ts != 0 {
 				req.ForUpdateTsConstraints = append(req.ForUpdateTsConstraints,
 					&kvrpcpb.PrewriteRequest_ForUpdateTSConstraint{Index: uint32(i), ExpectedForUpdateTs: ts})

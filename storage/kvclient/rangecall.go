@@ -26,6 +26,7 @@ type rangeCall struct {
 	until time.Time
 	// hidden keeps the waits from the deadlock detector. brief also leaves the locks in the way unresolved.
 	hidden, brief bool
+	uninterrupted bool // see storage.Uninterrupted
 }
 
 func (s *rangeLocks) newCall(op kvrpcpb.Op, wait time.Duration) rangeCall {
@@ -108,10 +109,13 @@ func (call rangeCall) send(ctx context.Context, bo *Backoff, b rangeBatch, mayWa
 	c, first := call.s.t.c, b.ranges[0]
 	req := call.s.request(call.op, b.ranges)
 	req.ForUpdateTs, req.IsFirstLock, req.WaitTimeout = call.ts, call.hidden, -1
+	storage.SetUninterruptedCheck(req, call.uninterrupted)
 	if mayWait {
 		req.WaitTimeout = max(1, call.until.Sub(c.opts.Now()).Milliseconds()+1)
 	}
-	tag := LockRequest{Since: call.since, Shared: first.Mode == storage.RangeShared, Range: first.Mode}.tag()
+	tag := storage.WaitTag{
+		Since: call.since, Shared: first.Mode == storage.RangeShared, Range: first.Mode, Weight: call.s.weight(len(b.ranges)),
+	}.Encode()
 	var resp *kvrpcpb.PessimisticLockResponse
 	done, err := c.sendTo(ctx, bo, b.region, func(st Store, r *Region) (_ *errorpb.Error, err error) {
 		if call.op == storage.OpLockRanges {

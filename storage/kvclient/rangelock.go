@@ -12,7 +12,6 @@ import (
 
 	"github.com/RaduBerinde/axisds/regiontree"
 
-	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/storage"
 )
@@ -28,7 +27,7 @@ type RangeLock struct {
 // PointRange returns the range that contains only key.
 func PointRange(key []byte) KeyRange { return pointRange(key) }
 
-// rangeLocks is the state of a transaction's range locks. mu guards all fields but t and requested.
+// rangeLocks is the state of a transaction's range locks. mu guards the fields below it.
 //
 // Invariant: the transaction commits only if no other one has changed a range of protected between its read and the commit. Stores
 // may lose locks, so Commit checks each range. That needs no scan where the lock has been held throughout.
@@ -36,6 +35,10 @@ type rangeLocks struct {
 	t *Txn
 	// requested is set before the first request that may leave a lock.
 	requested atomic.Bool
+	// uninterrupted is set by RelyOnLocks.
+	uninterrupted atomic.Bool
+	// weighed is 1 more than the most keys that Weigh has counted, or 0.
+	weighed atomic.Int64
 
 	mu        sync.Mutex
 	protected *rangeTree // nil if it is empty
@@ -59,19 +62,6 @@ type rangeState struct {
 const rangeBytesMax = 8 << 20
 
 func rangeBytes(r KeyRange) int { return len(r.Start) + len(r.End) + 128 }
-
-// escalate widens a range to the records or the index of the table that it begins in. Other ranges stay as they are.
-func escalate(r KeyRange) KeyRange {
-	n := tablekey.IndexPrefixLen
-	if len(r.Start) >= tablekey.RecordPrefixLen && r.Start[tablekey.RecordPrefixLen-1] == 'r' {
-		n = tablekey.RecordPrefixLen
-	}
-	if len(r.Start) < n || r.Start[0] != 't' {
-		return r
-	}
-	whole := PrefixRange(r.Start[:n:n])
-	return KeyRange{whole.Start, storage.MaxKey(whole.End, r.End)}
-}
 
 func newRangeTree() *rangeTree {
 	return new(regiontree.Make[[]byte](bytes.Compare, func(a, b rangeState) bool { return a == b }))
@@ -151,8 +141,7 @@ func (s *rangeLocks) unprotected(locks []RangeLock, ts uint64) (ranges []storage
 			continue
 		}
 		if size += rangeBytes(l.KeyRange); size > rangeBytesMax {
-			whole := escalate(KeyRange{r.Start, r.End})
-			r.Start, r.End = whole.Start, whole.End
+			r.Start, r.End = storage.EscalateRange(r.Start, r.End)
 			ranges, escalated = ranges[:n], append(escalated, r)
 		}
 	}
@@ -186,6 +175,27 @@ func (t *Txn) ProtectRanges(locks []RangeLock, ts uint64) {
 	t.ranges.protect(t.ranges.unprotected(locks, ts))
 }
 
+// RelyOnLocks records that a pessimistic transaction with range locks is about to do something that is right only while it holds
+// its locks, such as a read of a new snapshot. Commit then fails with *SerializationError if a store has lost one of them, and
+// another transaction may have had a conflicting lock since.
+func (t *Txn) RelyOnLocks() {
+	if !t.holdsNothing() {
+		t.ranges.uninterrupted.Store(true)
+	}
+}
+
+// Weigh counts the keys that the transaction has written or locked. Of the transactions in a deadlock that have been weighed, a much
+// lighter one fails in place of the one that closes the cycle.
+func (t *Txn) Weigh() { t.ranges.weighed.Store(max(t.ranges.weighed.Load(), int64(1+t.Len()))) }
+
+// weight returns the weight of a request for so many keys or ranges.
+func (s *rangeLocks) weight(requested int) storage.Weight {
+	if n := s.weighed.Load(); n > 0 {
+		return storage.WeightOf(max(int(n)-1, requested))
+	}
+	return 0
+}
+
 // HasRanges reports whether Commit has ranges to check.
 func (t *Txn) HasRanges() bool {
 	t.ranges.mu.Lock()
@@ -215,7 +225,7 @@ func (s *rangeLocks) check(ctx context.Context, ranges []storage.ReadRange, ts u
 		wait = ImpatientWait
 	}
 	call := s.newCall(storage.OpCheckRanges, wait)
-	call.ts = ts
+	call.ts, call.uninterrupted = ts, s.uninterrupted.Load()
 	err := call.all(ctx, s.t.c.newBackoff(s.t.c.opts.WriteBudget), ranges)
 	if changed, ok := errors.AsType[*WriteConflictError](err); ok {
 		return &SerializationError{Key: changed.Conflict.GetKey()}

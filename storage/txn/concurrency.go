@@ -6,7 +6,9 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -41,7 +43,11 @@ type Concurrency struct {
 }
 
 // synced says that in a term the region's former leaders have read and written nothing above a timestamp.
-type synced struct{ term, ts uint64 }
+type synced struct {
+	term, ts uint64
+	// A transaction with a later start timestamp has begun in this leadership, or else in the one before.
+	began, previousBegan uint64
+}
 
 // guard is the in-memory locks of one command: keys ascending, locks alike but for the key. Both are immutable once published.
 type guard struct {
@@ -118,12 +124,15 @@ func (c *Concurrency) CheckSafePoint(ts uint64) error {
 // term: above whatever former leaders read at, and not below what they wrote. A commit timestamp is handed out, or the
 // successor of one that was, before the commit is in the log. For a region that gains the keys of
 // another see Extend; one that a split has made gets it with its first leader.
-func (c *Concurrency) SetSynced(regionID, term, ts uint64) {
+func (c *Concurrency) SetSynced(regionID, term, ts uint64) { c.SetSyncedAfter(regionID, term, ts, 0) }
+
+// SetSyncedAfter is SetSynced for a leadership whose predecessor has lasted for at least previous.
+func (c *Concurrency) SetSyncedAfter(regionID, term, ts uint64, previous time.Duration) {
 	c.UpdateMaxTS(ts)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if term > c.synced[regionID].term {
-		c.synced[regionID] = synced{term, c.MaxTS()}
+		c.synced[regionID] = synced{term, c.MaxTS(), ts, tso.Sub(ts, previous)}
 	}
 }
 
@@ -139,6 +148,18 @@ func (c *Concurrency) Extend(regionID uint64) {
 	}
 }
 
+// forgetLeaderships makes the transactions up to newest, and those that have used the store, count as older than any leadership of
+// a region that is known.
+func (c *Concurrency) forgetLeaderships(regionID, newest uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s, ok := c.synced[regionID]; ok {
+		s.began = max(c.MaxTS(), newest)
+		s.previousBegan = s.began
+		c.synced[regionID] = s
+	}
+}
+
 // Synced tells whether SetSynced was called for this term of the region.
 func (c *Concurrency) Synced(regionID, term uint64) bool {
 	_, ok := c.syncedTS(regionID, term)
@@ -148,10 +169,15 @@ func (c *Concurrency) Synced(regionID, term uint64) bool {
 // syncedTS returns the timestamp above which the region's former leaders have read and written nothing; false if SetSynced
 // was not called for this term.
 func (c *Concurrency) syncedTS(regionID, term uint64) (ts uint64, ok bool) {
+	s, ok := c.syncedIn(regionID, term)
+	return s.ts, ok
+}
+
+func (c *Concurrency) syncedIn(regionID, term uint64) (s synced, ok bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	s := c.synced[regionID]
-	return s.ts, s.term == term && term != 0
+	s = c.synced[regionID]
+	return s, s.term == term && term != 0
 }
 
 // retain drops what is kept of regions that have left the store.

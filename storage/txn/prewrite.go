@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/codec/memcmp"
@@ -48,6 +47,8 @@ type prewrite struct {
 	piggyback *storage.Piggyback // may be nil
 	validates bool               // the commit timestamp is to come from Manager.validate
 	prepares  bool               // keys get prepared versions where they can
+
+	uninterrupted bool // see storage.Uninterrupted
 
 	userKeys [][]byte // those of keys
 	// Room for a single key.
@@ -201,7 +202,8 @@ func (m *Manager) newPrewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest,
 		encoded = mvcc.AppendKey(encoded, mu.Key)
 		k.encoded = encoded[start:len(encoded):len(encoded)]
 		if len(req.PessimisticActions) > 0 {
-			k.action = req.PessimisticActions[i]
+			k.action = req.PessimisticActions[i] &^ storage.Uninterrupted
+			p.uninterrupted = p.uninterrupted || k.action != req.PessimisticActions[i]
 		}
 		if err := p.supports(mu.Op); err != nil {
 			return p, err
@@ -268,14 +270,14 @@ func (p *prewrite) checkAll(c *command, keys []prewriteKey) error {
 		return err
 	}
 	if p.choosesTS() && !c.synced {
-		return &storage.RegionError{Pb: &errorpb.Error{
-			Message:               "max_ts is not known yet",
-			MaxTimestampNotSynced: &errorpb.MaxTimestampNotSynced{},
-		}}
+		return maxTSNotSynced()
 	}
 	for i := range keys {
 		k := &keys[i]
 		err := p.check(c, k)
+		if err == nil && p.committedTS == 0 {
+			err = p.checkHistory(c, k)
+		}
 		if err == nil && p.committedTS == 0 {
 			err = p.checkRangeLocks(c, k)
 		}

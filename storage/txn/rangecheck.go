@@ -52,7 +52,7 @@ type keyLockSearch struct {
 }
 
 // findKeyLocks returns the locks of other transactions on keys in ranges that conflict with their modes, or nil. It also returns
-// the snapshot that it has read, which the caller closes unless it is nil.
+// the snapshot that it has read, which the caller closes unless it is nil. Without such locks, the ranges enter the grant history.
 func (m *Manager) findKeyLocks(
 	ctx context.Context, at leadership, region storage.Region, txn uint64, ranges []storage.ReadRange,
 ) (storage.Snapshot, []blocker, error) {
@@ -77,7 +77,9 @@ func (m *Manager) findKeyLocks(
 			uncertain = append(uncertain, s.encoded[i])
 		}
 	}
-	err = s.scan(ctx, snap, uncertain)
+	if err = s.scan(ctx, snap, uncertain); s.found == nil {
+		m.rangeLocks.noteGranted(at, txn, ranges)
+	}
 	return snap, s.found, err
 }
 

@@ -240,6 +240,11 @@ func (r *rangeRequest) attempt(ctx context.Context) (err error) {
 	if len(ranges) == 0 {
 		return nil
 	}
+	if storage.IsUninterruptedCheck(r.req) {
+		if err := m.checkUninterrupted(at, txn, ranges); err != nil {
+			return err
+		}
+	}
 	if r.blockers, r.yield, err = m.rangeLocks.obstacles(at, r.waiter, r.yielded); err != nil || len(r.blockers) > 0 {
 		return err
 	}

@@ -20,7 +20,8 @@ import (
 //
 // Range locks are never replicated. They belong to one leadership of their region, follow it through a split, and are lost when it
 // ends, when the region merges, and when their time to live has passed. A full table grants locks without keeping them. All that
-// is safe, because a transaction checks its ranges at commit, and only skips those that the table has held throughout.
+// is safe, because a transaction checks its ranges at commit, and only skips those that the table has held throughout. See also
+// lostlocks.go.
 //
 // Invariants:
 //   - No transaction holds a lock on a key or range that conflicts with a shared or exclusive range lock of another one.
@@ -42,6 +43,11 @@ type rangeTable struct {
 	// released is a ring of the last transactions that have released their locks. A request that arrives late gets none.
 	released     [256]uint64
 	releasedNext int
+
+	// These are for lostlocks.go.
+	histories  map[uint64]*grantHistory // by region
+	incomplete map[uint64]time.Time     // the transactions with a lock that has expired or was not kept
+	newest     uint64                   // the latest transaction that has been granted a lock
 }
 
 // regionRanges are the range locks of one leadership of a region.
@@ -69,7 +75,10 @@ type rangeState struct {
 const rangeLockFixed = 128
 
 func newRangeTable(bytesMax int64, now func() time.Time) *rangeTable {
-	return &rangeTable{now: now, bytesMax: bytesMax, regions: make(map[uint64]*regionRanges), byTxn: make(map[uint64][]*rangeHolder)}
+	return &rangeTable{
+		now: now, bytesMax: bytesMax, regions: make(map[uint64]*regionRanges), byTxn: make(map[uint64][]*rangeHolder),
+		histories: make(map[uint64]*grantHistory), incomplete: make(map[uint64]time.Time),
+	}
 }
 
 // of returns the unexpired locks of a leadership, or nil. stale means that the table knows of a later one.
@@ -159,6 +168,7 @@ func (t *rangeTable) dropExpired(r *regionRanges) {
 	now := t.now()
 	for i := len(r.holders) - 1; i >= 0; i-- {
 		if h := r.holders[i]; now.After(h.expires) {
+			t.incomplete[h.txn] = now
 			t.drop(h)
 		}
 	}
@@ -264,10 +274,14 @@ func (t *rangeTable) grant(
 	if stale {
 		return nil, nil, staleCommand(at.region)
 	}
-	if blockers = region.blockers(txn, ranges); len(blockers) > 0 || t.bytes >= t.bytesMax || slices.Contains(t.released[:], txn) {
+	if blockers = region.blockers(txn, ranges); len(blockers) > 0 || slices.Contains(t.released[:], txn) {
 		return nil, blockers, nil
 	}
-	h = t.enter(at, txn)
+	if t.bytes >= t.bytesMax {
+		t.incomplete[txn] = t.now()
+		return nil, nil, nil
+	}
+	h, t.newest = t.enter(at, txn), max(t.newest, txn)
 	h.expires = t.now().Add(ttl)
 	for _, r := range ranges {
 		t.add(h, bytes.Clone(r.Start), bytes.Clone(r.End), rangeState{mode: r.Mode})
@@ -331,6 +345,7 @@ func (t *rangeTable) release(txn uint64, final bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if final {
+		delete(t.incomplete, txn)
 		t.released[t.releasedNext], t.releasedNext = txn, (t.releasedNext+1)%len(t.released)
 	}
 	for len(t.byTxn[txn]) > 0 {
@@ -399,6 +414,7 @@ func (t *rangeTable) retain(here func(regionID uint64) (term uint64, ok bool)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.dropAbandoned()
+	t.retainHistories(here)
 	for id, r := range t.regions {
 		if term, ok := here(id); !ok || term > r.term {
 			t.dropRegion(r)

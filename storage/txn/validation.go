@@ -32,7 +32,7 @@ func (m *Manager) asksValidation(p *prewrite) bool {
 
 // validate returns a new commit timestamp up to which the transaction's reads are unchanged, or storage.ErrApart. g is published.
 func (m *Manager) validate(ctx context.Context, p *prewrite, g *guard) (commitTS uint64, err error) {
-	v := validation{m: m, txn: p.req.StartVersion}
+	v := validation{m: m, txn: p.req.StartVersion, uninterrupted: p.uninterrupted}
 	for _, r := range p.piggyback.Reads { // before the timestamp, so that the commit of a lock that is gone counts as a change
 		if err := v.checkUnlocked(ctx, r); err != nil {
 			return 0, err
@@ -63,6 +63,8 @@ type validation struct {
 	txn       uint64
 	opts      mvcc.ReadOptions
 	snapshots []storage.Snapshot
+
+	uninterrupted bool // see storage.Uninterrupted
 }
 
 // eachRegion calls f with the parts of a range by region.
@@ -98,6 +100,9 @@ func (v *validation) checkUnlocked(ctx context.Context, r storage.ReadRange) err
 		at, err := m.leadershipOver(ctx, target, ranges)
 		if err != nil || len(m.rangeLocks.unprotected(at, v.txn, ranges)) == 0 {
 			return err
+		}
+		if v.uninterrupted && m.checkUninterrupted(at, v.txn, ranges) != nil {
+			return storage.ErrApart
 		}
 		blockers, _, err := m.rangeLocks.obstacles(at, &rangeWaiter{region: at.region, txn: v.txn, ranges: ranges}, neverYield)
 		if err == nil && blockers == nil {

@@ -1,14 +1,18 @@
 package txn
 
 import (
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/deadlock"
+
+	"github.com/scree-db/scree/storage"
 )
 
 // WaitGraph is who waits for whom: transactions, named by their start_ts, and an edge from each that waits to the holder
-// of the lock in its way. It has no circles: the wait that would close one is answered with the circle and not entered.
+// of the lock in its way. It has no cycles: the wait that would close one is answered with the cycle and not entered,
+// unless a much lighter transaction in the cycle can take its place as the victim; see storage.Weight.
 //
 // Stores report waits from afar, and a store may die before it reports their end. So an edge lasts for a time to live from
 // its last report on, which is to be as long as the longest wait. Safe for concurrent use.
@@ -31,6 +35,8 @@ type waitEdge struct {
 type waitKey struct {
 	hash uint64
 	key  []byte // one of those with the hash
+	// found is that of the last report.
+	found func(chain []*deadlock.WaitForEntry)
 }
 
 // NewWaitGraph returns an empty graph whose edges live for ttl by the clock now.
@@ -38,27 +44,50 @@ func NewWaitGraph(ttl time.Duration, now func() time.Time) *WaitGraph {
 	return &WaitGraph{ttl: ttl, now: now, waits: make(map[uint64]map[uint64]*waitEdge), swept: now()}
 }
 
-// Detect enters a wait, or renews it. If it would close a circle it is not entered, and the circle's other edges are
-// returned: from the holder that was to be waited for to the one that waits for the transaction.
-func (g *WaitGraph) Detect(w *deadlock.WaitForEntry) (chain []*deadlock.WaitForEntry) {
+// Detect enters a wait, or renews it. If it is the victim of a cycle, now or later, found gets the cycle's other edges: from its
+// holder to the one that waits for its transaction. found must not block.
+func (g *WaitGraph) Detect(w *deadlock.WaitForEntry, found func(chain []*deadlock.WaitForEntry)) {
+	for _, v := range g.enter(w, waitKey{w.KeyHash, w.Key, found}) {
+		v.found(v.chain)
+	}
+}
+
+// victim is a wait that has to fail.
+type victim struct {
+	found func(chain []*deadlock.WaitForEntry)
+	chain []*deadlock.WaitForEntry
+}
+
+func (g *WaitGraph) enter(w *deadlock.WaitForEntry, key waitKey) (victims []victim) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	now := g.now()
 	g.sweep(now)
-	key := waitKey{w.KeyHash, w.Key}
 	if e := g.waits[w.Txn][w.WaitForTxn]; e != nil {
 		e.add(key)
 		e.tag, e.reported = w.ResourceGroupTag, now
 		return nil
 	}
-	if chain := g.path(w.WaitForTxn, w.Txn, now); chain != nil {
-		return chain
+	for chain := g.path(w.WaitForTxn, w.Txn, now); chain != nil; chain = g.path(w.WaitForTxn, w.Txn, now) {
+		i := slices.IndexFunc(chain, func(other *deadlock.WaitForEntry) bool { return weightOf(w).Outweighs(weightOf(other)) })
+		if i < 0 {
+			return append(victims, victim{key.found, chain})
+		}
+		for _, k := range g.waits[chain[i].Txn][chain[i].WaitForTxn].keys {
+			victims = append(victims, victim{k.found, slices.Concat(chain[i+1:], []*deadlock.WaitForEntry{w}, chain[:i])})
+		}
+		g.dropEdge(chain[i].Txn, chain[i].WaitForTxn)
 	}
 	if g.waits[w.Txn] == nil {
 		g.waits[w.Txn] = make(map[uint64]*waitEdge)
 	}
 	g.waits[w.Txn][w.WaitForTxn] = &waitEdge{keys: []waitKey{key}, tag: w.ResourceGroupTag, reported: now}
-	return nil
+	return victims
+}
+
+func weightOf(w *deadlock.WaitForEntry) storage.Weight {
+	tag, _ := storage.DecodeWaitTag(w.ResourceGroupTag) // another client's tag has no weight
+	return tag.Weight
 }
 
 // Done takes out one wait of a transaction for another: that for the key with w's hash.
@@ -159,8 +188,9 @@ func (g *WaitGraph) dropEdge(txn, holder uint64) {
 }
 
 func (e *waitEdge) add(k waitKey) {
-	for _, have := range e.keys {
+	for i, have := range e.keys {
 		if have.hash == k.hash {
+			e.keys[i].found = k.found
 			return
 		}
 	}

@@ -408,9 +408,7 @@ type Detector interface {
 type loneDetector struct{ graph *WaitGraph }
 
 func (d loneDetector) Detect(w *deadlock.WaitForEntry, found func([]*deadlock.WaitForEntry)) {
-	if chain := d.graph.Detect(w); chain != nil {
-		found(chain)
-	}
+	d.graph.Detect(w, found)
 }
 
 func (d loneDetector) Done(w *deadlock.WaitForEntry) { d.graph.Done(w) }

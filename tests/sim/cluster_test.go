@@ -270,7 +270,7 @@ func (n *node) OnLeader(region *metapb.Region, term uint64) {
 	}
 	ts, err := n.c.pd.Oracle().Next(n.ctx, 1)
 	n.c.w.Fail(err)
-	n.locks.SetSynced(region.Id, term, uint64(ts))
+	n.locks.SetSyncedAfter(region.Id, term, uint64(ts), n.m.Raft.PreviousTerm(region.Id, term))
 }
 
 // BeforeTransfer implements raftstore.Observer.

@@ -117,6 +117,7 @@ type Guard interface {
 // ConstraintReads keeps other transactions from changing what a constraint check has read, or has the statement retried.
 type ConstraintReads interface {
 	AddRow(key []byte)
+	AddConflict(record []byte)
 	AddRanges(ctx context.Context, ranges ...kvclient.KeyRange) error
 }
 

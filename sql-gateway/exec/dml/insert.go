@@ -289,6 +289,7 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 			return nil
 		case dupUpdate:
 			in.copies++
+			in.readKeysBefore(i, c)
 			var source []datum.Datum
 			if len(in.source) > 0 {
 				source = in.source[i]
@@ -320,6 +321,26 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 	in.count(1+deleted, 1)
 	in.wrote(r, in.numbered[i])
 	return in.afterRow(ctx, schema.OnInsert, nil, r)
+}
+
+// readKeysBefore passes the free unique keys of row i that precede its conflict to Env.Constraints. A row with one of them would be
+// updated instead. No other row gets a generated AUTO_INCREMENT value.
+func (in *inserter) readKeysBefore(i int, c *conflict) {
+	e := &in.encoded[i]
+	if in.env.Constraints == nil || c.index == -1 {
+		return
+	}
+	if e.Record.Unique && !(in.numbered[i] && slices.Contains(in.tg.handles, in.tg.autoInc)) {
+		in.env.readRow(e.Record.Key)
+	}
+	for _, index := range in.tg.order[1:] {
+		if index == c.index {
+			return
+		}
+		if x := e.Indexes[index]; x.Unique {
+			in.env.readRow(x.Key)
+		}
+	}
 }
 
 // afterRow runs the AFTER triggers for a row that is now in the table, and passes it to the RETURNING clause.

@@ -226,10 +226,13 @@ func (l *lookup) value(key []byte) []byte {
 	return l.state[string(key)]
 }
 
-// row decodes the row in the way and encodes it again, to have its entries.
+// row decodes the row in the way, which the statement is about to change, and encodes it again, to have its entries.
 func (l *lookup) row(c *conflict) ([]datum.Datum, EncodedRow, error) {
 	if c.record == nil {
 		return nil, EncodedRow{}, errCorruptEntry
+	}
+	if reads := l.tg.env.Constraints; reads != nil {
+		reads.AddConflict(bytes.Clone(c.key))
 	}
 	r, err := l.tg.read(c.handle, c.record)
 	if err != nil {

@@ -71,6 +71,9 @@ func (s *State) BeginStatement(ctx context.Context, intent Intent) error {
 		return nil
 	}
 	ts := s.timestampFor(intent)
+	if intent != Incidental && (ts == newest || ts == renewedSnapshot) {
+		s.RelyOnLocks()
+	}
 	if err := s.txn.readAt(ctx, ts); err != nil || ts != renewedSnapshot {
 		return err
 	}
@@ -85,6 +88,7 @@ func (s *State) Settle(ctx context.Context, a *Access) error {
 	if a.Intent = Query; s.txn == nil || s.timestampFor(Query) != renewedSnapshot {
 		return nil
 	}
+	s.RelyOnLocks()
 	return s.renewSnapshot(ctx)
 }
 

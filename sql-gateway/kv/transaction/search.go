@@ -25,11 +25,11 @@ type Search struct {
 	locker kvclient.RangeLocker
 	// since is the read timestamp of the first collected read. Later reads of the attempt may have a newer one.
 	since uint64
-	// tables has an element for each table that has been read or has a locking clause, and constraints the reads of unique and foreign
-	// key checks.
-	tables      []*TableSearch
-	constraints TableSearch
-	requested   bool // ranges have been sent to the stores
+	// tables has an element for each table that has been read or has a locking clause. constraints has the reads of unique and foreign
+	// key checks, and conflicts the rows that such a check has found and that the statement is about to change.
+	tables                 []*TableSearch
+	constraints, conflicts TableSearch
+	requested              bool // ranges have been sent to the stores
 
 	tableRoom [1]*TableSearch
 	firstRoom TableSearch
@@ -65,6 +65,8 @@ func (s *Search) begin() {
 	s.tables, s.since, s.requested = s.tableRoom[:0], 0, false
 	s.constraints = TableSearch{s: s, lock: record.Lock{Wait: s.st.Lock.Wait, Shared: true}, lasting: true}
 	s.constraints.rows = record.KeysIn(s.constraints.rowRoom[:])
+	s.conflicts = TableSearch{s: s, lock: record.Lock{Wait: s.st.Lock.Wait}, lasting: true}
+	s.conflicts.rows = record.KeysIn(s.conflicts.rowRoom[:])
 }
 
 func (s *Search) clear() {
@@ -72,6 +74,7 @@ func (s *Search) clear() {
 		t.rows.Clear()
 	}
 	s.constraints.rows.Clear()
+	s.conflicts.rows.Clear()
 }
 
 // Table returns the search of a table, or nil if its reads need no protection.
@@ -105,7 +108,9 @@ func (s *Search) table(id int64) *TableSearch {
 	case target:
 		t.passesLocked = s.how == awaitRanges && st.Sources == UpdateSources
 	case st.Txn.noGapLocks:
-		t.ignored, t.lasting = st.Sources < AllSources, true
+		if t.ignored, t.lasting = st.Sources < AllSources, true; t.ignored { // it reads a new snapshot of the table
+			st.Txn.RelyOnLocks()
+		}
 	default:
 		t.ignored = st.Sources == NoSources
 	}
@@ -150,6 +155,10 @@ func (t *TableSearch) AddRow(key []byte) {
 		t.rows.Add(t.s.st.Txn.Txn, key)
 	}
 }
+
+// AddConflict collects the record of a row that REPLACE or ON DUPLICATE KEY UPDATE has found. It is protected even if the statement
+// leaves it unchanged, or fails. The key must not change.
+func (t *TableSearch) AddConflict(key []byte) { t.s.conflicts.AddRow(key) }
 
 // AddRanges collects ranges that are read to their ends. They must not change.
 func (t *TableSearch) AddRanges(ctx context.Context, ranges ...kvclient.KeyRange) error {
@@ -207,13 +216,11 @@ func (s *Search) finish(ctx context.Context, failed bool) error {
 // protect protects the ranges, and the rows of each table that has at most rowsMax. A negative rowsMax means all.
 func (s *Search) protect(ctx context.Context, rowsMax int, failed bool) error {
 	var batch lockBatch
-	for i := range len(s.tables) + 1 {
-		t := &s.constraints
-		if i < len(s.tables) {
-			t = s.tables[i]
-		}
-		if err := t.addTo(ctx, &batch, rowsMax, failed); err != nil {
-			return err
+	for _, tables := range [][]*TableSearch{s.tables, {&s.conflicts, &s.constraints}} {
+		for _, t := range tables {
+			if err := t.addTo(ctx, &batch, rowsMax, failed); err != nil {
+				return err
+			}
 		}
 	}
 	return s.send(ctx, &batch)

@@ -129,6 +129,7 @@ func (s *Statement) policy(attempt int) policy {
 func (s *Statement) attempt(ctx context.Context, lock LockKind, try func() (record.Keys, error)) error {
 	if s.Search != nil {
 		s.Search.begin()
+		s.Txn.Weigh()
 	}
 	if lock != LockAtCommit || s.Search != nil {
 		if err := s.lockRecords(ctx, lock); err != nil {
@@ -136,7 +137,8 @@ func (s *Statement) attempt(ctx context.Context, lock LockKind, try func() (reco
 		}
 	}
 	keys, err := try()
-	if err == nil {
+	if err == nil && s.Search != nil {
+		s.Txn.Weigh()
 		err = s.Search.LockRanges(ctx)
 	}
 	if err != nil {

@@ -111,3 +111,105 @@ sql a
 ROLLBACK;
 ----
 OK, 0 rows affected
+
+# An autocommit upsert waits for a row that it would leave unchanged, and for one whose committed value would make it fail.
+sql a with-range-locks
+CREATE TABLE counters (id INT PRIMARY KEY, name CHAR(1) UNIQUE, n TINYINT);
+INSERT INTO counters VALUES (1, 'a', 127);
+BEGIN;
+UPDATE counters SET n = 5 WHERE id = 1;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+
+start b with-range-locks
+INSERT INTO counters VALUES (2, 'a', 127) ON DUPLICATE KEY UPDATE n = VALUES(n)
+----
+waits
+
+sql a with-range-locks
+COMMIT;
+----
+OK, 0 rows affected
+
+join b with-range-locks
+----
+OK, 2 rows affected
+
+sql a with-range-locks
+BEGIN;
+UPDATE counters SET n = 5 WHERE id = 1;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+
+start b with-range-locks
+INSERT INTO counters VALUES (2, 'a', 0) ON DUPLICATE KEY UPDATE n = n + 1
+----
+waits
+
+sql a with-range-locks
+COMMIT;
+----
+OK, 0 rows affected
+
+join b with-range-locks
+----
+OK, 2 rows affected
+
+# An upsert that finds its row by a unique key keeps others from inserting its primary key.
+sql a with-range-locks
+BEGIN;
+INSERT INTO counters VALUES (2, 'a', 0) ON DUPLICATE KEY UPDATE n = n + 1;
+----
+OK, 0 rows affected
+OK, 2 rows affected
+
+start b with-range-locks
+INSERT INTO counters VALUES (2, 'b', 0)
+----
+waits
+
+sql a with-range-locks
+COMMIT;
+----
+OK, 0 rows affected
+
+join b with-range-locks
+----
+OK, 1 rows affected
+
+# The smaller transaction is the victim of a deadlock, although the larger one closes the cycle.
+sql a with-range-locks
+BEGIN;
+INSERT INTO m WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100) SELECT i FROM n;
+UPDATE counters SET n = 1 WHERE id = 1;
+----
+OK, 0 rows affected
+OK, 100 rows affected
+OK, 1 rows affected
+
+sql b with-range-locks
+BEGIN;
+UPDATE counters SET n = 2 WHERE id = 2;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+
+start b with-range-locks
+UPDATE counters SET n = 2 WHERE id = 1
+----
+waits
+
+sql a with-range-locks
+UPDATE counters SET n = 1 WHERE id = 2;
+COMMIT;
+----
+OK, 1 rows affected
+OK, 0 rows affected
+
+join b with-range-locks
+----
+ERROR 1213

@@ -1,0 +1,190 @@
+package txn
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/pingcap/kvproto/pkg/errorpb"
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+
+	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/mvcc"
+)
+
+// A lost lock is usually harmless if its keys are unchanged at commit, because the transaction might as well have taken it then.
+// That is not so if the transaction has since read a newer snapshot or used a user-level lock. Its commit therefore carries
+// storage.Uninterrupted, and fails if another transaction may have had a conflicting lock in the meantime:
+//
+//	the transaction began      a lock that it does not hold
+//	-------------------------  -----------------------------------------------------------------------------------------
+//	in this leadership         is not lost, unless the table has noted that
+//	in the one before          was lost when this one began, so the grant history has all that has been locked since
+//	earlier, or before a merge may have been lost at any time
+
+// grantHistory is an upper bound of what one leadership of a region has granted without leaving a changed version: the ranges of
+// searches, and the keys that a transaction commits without changing them.
+type grantHistory struct {
+	term   uint64
+	began  time.Time
+	grants []pastGrant
+}
+
+type pastGrant struct {
+	start, end []byte // an empty end is no bound
+	mode       storage.RangeMode
+	txn        uint64 // 0: several
+}
+
+const (
+	// pastGrantsMax is the length at which a history is widened to whole indexes, or else to its region.
+	pastGrantsMax = 32
+	// historyLife is how long details are kept. Clients keep the locks of a pessimistic transaction alive for no longer.
+	historyLife = time.Hour
+)
+
+var grantOfEverything = pastGrant{mode: storage.RangeExclusive}
+
+func (g pastGrant) contains(other pastGrant) bool {
+	return bytes.Compare(g.start, other.start) <= 0 && (len(g.end) == 0 || len(other.end) > 0 && bytes.Compare(other.end, g.end) <= 0)
+}
+
+// absorb extends a grant that contains the keys of g, and reports whether there is one.
+func (h *grantHistory) absorb(g pastGrant) bool {
+	i := slices.IndexFunc(h.grants, func(old pastGrant) bool { return old.contains(g) })
+	if i < 0 {
+		return false
+	}
+	old := &h.grants[i]
+	if old.mode |= g.mode; old.txn != g.txn {
+		old.txn = 0
+	}
+	return true
+}
+
+func (h *grantHistory) add(g pastGrant) {
+	if h.absorb(g) {
+		return
+	}
+	g.start, g.end = bytes.Clone(g.start), bytes.Clone(g.end)
+	if h.grants = append(h.grants, g); len(h.grants) <= pastGrantsMax {
+		return
+	}
+	exact := h.grants
+	h.grants = nil
+	for _, g := range exact {
+		if g.start, g.end = storage.EscalateRange(g.start, g.end); !h.absorb(g) {
+			h.grants = append(h.grants, g)
+		}
+	}
+	if len(h.grants) > pastGrantsMax*3/4 {
+		h.grants = []pastGrant{grantOfEverything}
+	}
+}
+
+// conflicts reports whether another transaction may have had a lock that conflicts with r.
+func (h *grantHistory) conflicts(txn uint64, r storage.ReadRange) bool {
+	return slices.ContainsFunc(h.grants, func(g pastGrant) bool {
+		return g.txn != txn && g.mode&r.Mode.Conflicts() != 0 &&
+			bytes.Compare(g.start, r.End) < 0 && (len(g.end) == 0 || bytes.Compare(r.Start, g.end) < 0)
+	})
+}
+
+// noteGranted adds ranges to the history of a leadership.
+func (t *rangeTable) noteGranted(at leadership, txn uint64, ranges []storage.ReadRange) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	h := t.histories[at.region]
+	if h == nil || h.term < at.term {
+		h = &grantHistory{term: at.term, began: t.now()}
+		t.histories[at.region] = h
+	}
+	for _, r := range ranges {
+		h.add(pastGrant{r.Start, r.End, r.Mode, txn})
+	}
+}
+
+// retainHistories drops what no transaction can ask for any more. The caller holds t.mu.
+func (t *rangeTable) retainHistories(here func(regionID uint64) (term uint64, ok bool)) {
+	oldest := t.now().Add(-historyLife)
+	for id, h := range t.histories {
+		if term, ok := here(id); !ok || term > h.term {
+			delete(t.histories, id)
+		} else if h.began.Before(oldest) {
+			h.grants = []pastGrant{grantOfEverything}
+		}
+	}
+	for txn, at := range t.incomplete {
+		if at.Before(oldest) {
+			delete(t.incomplete, txn)
+		}
+	}
+}
+
+// interrupted reports whether a transaction does not hold r, and another one may have had a conflicting lock since it lost it.
+func (t *rangeTable) interrupted(at leadership, known synced, txn uint64, r storage.ReadRange) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	region, stale := t.of(at)
+	if region.holder(txn).has(r) {
+		return false
+	}
+	if _, noted := t.incomplete[txn]; noted || stale || txn <= known.previousBegan {
+		return true
+	}
+	h := t.histories[at.region]
+	return txn <= known.began && h != nil && h.conflicts(txn, r)
+}
+
+// checkUninterrupted returns an error unless the transaction can rely on its locks on ranges.
+func (m *Manager) checkUninterrupted(at leadership, txn uint64, ranges []storage.ReadRange) error {
+	known, ok := m.conc.syncedIn(at.region, at.term)
+	if !ok {
+		return maxTSNotSynced()
+	}
+	for _, r := range ranges {
+		if m.rangeLocks.interrupted(at, known, txn, r) {
+			return &mvcc.AbortError{Reason: fmt.Sprintf("%s: transaction %d on key %x", storage.LockInterrupted, txn, r.Start)}
+		}
+	}
+	return nil
+}
+
+func maxTSNotSynced() error {
+	return &storage.RegionError{Pb: &errorpb.Error{
+		Message: "max_ts is not known yet", MaxTimestampNotSynced: &errorpb.MaxTimestampNotSynced{},
+	}}
+}
+
+// checkHistory applies storage.Uninterrupted to a key that has no conflict, and adds an unchanged key to the history.
+func (p *prewrite) checkHistory(c *command, k *prewriteKey) error {
+	lost, unchanged := p.uninterrupted && k.own == nil && k.pending(), k.Op == kvrpcpb.Op_Lock
+	if !lost && !unchanged {
+		return nil
+	}
+	key := intentsOn([][]byte{k.Key})
+	if unchanged {
+		c.m.rangeLocks.noteGranted(c.leads, p.req.StartVersion, key)
+	}
+	if !lost {
+		return nil
+	}
+	err := c.m.checkUninterrupted(c.leads, p.req.StartVersion, key)
+	if errors.As(err, new(*mvcc.AbortError)) {
+		return p.unlessCommitted(c, k, err)
+	}
+	return err
+}
+
+// Merge is called when a region that is led here is about to get the keys of another one; see Concurrency.Extend. Both lose their
+// range locks.
+func (m *Manager) Merge(target uint64) {
+	t := m.rangeLocks
+	t.mu.Lock()
+	newest := t.newest
+	t.mu.Unlock()
+	m.conc.Extend(target)
+	m.conc.forgetLeaderships(target, newest)
+}

@@ -1,0 +1,112 @@
+package txn
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/storagetest"
+)
+
+// interruptedKey prewrites a key that has no lock with storage.Uninterrupted, and reports whether that is refused.
+func (w waitTest) interruptedKey(txn uint64, key string) bool {
+	resp, err := w.m.Prewrite(context.Background(), &kvrpcpb.PrewriteRequest{
+		Context: storagetest.Context(), StartVersion: txn, ForUpdateTs: txn, PrimaryLock: []byte(key), LockTtl: 3000,
+		Mutations:          []*kvrpcpb.Mutation{{Op: kvrpcpb.Op_Put, Key: []byte(key), Value: []byte("v")}},
+		PessimisticActions: []kvrpcpb.PrewriteRequest_PessimisticAction{storage.Uninterrupted},
+	})
+	require.NoError(w, err)
+	return w.interrupted(resp.Errors)
+}
+
+// interruptedRange is interruptedKey for the check of a shared range.
+func (w waitTest) interruptedRange(txn uint64, start, end string) bool {
+	ranges := []storage.ReadRange{{Start: []byte(start), End: []byte(end), Mode: storage.RangeShared, TS: txn}}
+	req := &kvrpcpb.PessimisticLockRequest{
+		Context: storagetest.Context(), StartVersion: txn, WaitTimeout: -1, Mutations: storage.RangeMutations(storage.OpCheckRanges, ranges),
+	}
+	storage.SetUninterruptedCheck(req, true)
+	resp, err := w.m.PessimisticLock(context.Background(), req)
+	require.NoError(w, err)
+	return w.interrupted(resp.Errors)
+}
+
+func (w waitTest) interrupted(errs []*kvrpcpb.KeyError) bool {
+	for _, e := range errs {
+		require.Contains(w, e.Abort, storage.LockInterrupted)
+	}
+	return len(errs) > 0
+}
+
+func TestUninterrupted(t *testing.T) {
+	second := func(n int64) uint64 { return tso.Compose(1000*n, 0) }
+	s, w := newLedStore(t)
+	s.term++
+	w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, second(100), 10*time.Second)
+	ancient, old, young := second(80), second(95), second(101)
+
+	require.Nil(t, w.onRange(storage.OpLockRanges, ancient, -1, storage.RangeIntent, "h", "i"))
+	require.False(t, w.interruptedKey(ancient, "h"), "it holds the intent")
+	require.True(t, w.interruptedKey(ancient, "a"), "an unknown leader may have granted a search")
+	require.True(t, w.interruptedRange(ancient, "a", "b"))
+
+	require.Nil(t, w.checkRange(young, "b", "e"))
+	require.False(t, w.interruptedKey(old, "a"))
+	require.True(t, w.interruptedKey(old, "b"))
+	require.False(t, w.interruptedKey(young+1, "b"), "it has lost nothing")
+	require.False(t, w.interruptedRange(old, "c", "e"), "both are shared")
+
+	require.Nil(t, w.checkRange(old, "m", "n"))
+	require.False(t, w.interruptedKey(old, "m"), "the search is its own")
+
+	_, err := w.m.Prewrite(context.Background(), &kvrpcpb.PrewriteRequest{
+		Context: storagetest.Context(), StartVersion: young + 2, PrimaryLock: []byte("p"), TryOnePc: true,
+		Mutations: []*kvrpcpb.Mutation{{Op: kvrpcpb.Op_Lock, Key: []byte("p")}},
+	})
+	require.NoError(t, err)
+	require.Nil(t, w.checkRange(old+1, "o", "q"))
+	require.True(t, w.interruptedRange(old, "o", "q"), "a row was locked, although it has not changed")
+
+	require.Nil(t, w.onRange(storage.OpLockRanges, second(200), -1, storage.RangeIntent, "x", "y"))
+	w.m.Merge(storagetest.RegionID)
+	require.True(t, w.interruptedKey(second(200), "w"))
+	require.False(t, w.interruptedKey(second(201), "w"))
+}
+
+func TestExpiredLockIsInterrupted(t *testing.T) {
+	runWaitTest(t, func(w waitTest) {
+		require.Nil(w, w.shareRange(10, "a", "c"))
+		require.False(w, w.interruptedRange(10, "a", "c"))
+		time.Sleep(testRangeTTL + time.Second)
+		require.True(w, w.interruptedRange(10, "a", "c"))
+	})
+}
+
+// TestGrantHistoryIsAnUpperBound checks that a history stays short, forgets no grant, and keeps the indexes of a few tables apart.
+func TestGrantHistoryIsAnUpperBound(t *testing.T) {
+	for _, tables := range []int64{1, 5, 100} {
+		random, h := rand.New(rand.NewPCG(1, 2)), new(grantHistory)
+		var all []storage.ReadRange
+		point := func(table int64) storage.ReadRange {
+			return intentsOn([][]byte{fmt.Append(tablekey.RecordPrefix(table), random.Int())})[0]
+		}
+		for i := range uint64(500) {
+			r := point(1 + random.Int64N(tables))
+			h.add(pastGrant{r.Start, r.End, storage.RangeShared, 1 + i%3})
+			require.LessOrEqual(t, len(h.grants), pastGrantsMax)
+			all = append(all, r)
+			for j, granted := range all {
+				require.True(t, h.conflicts(1+uint64(j+1)%3, granted))
+			}
+		}
+		require.Equal(t, tables > pastGrantsMax, h.conflicts(9, point(1000)))
+	}
+}

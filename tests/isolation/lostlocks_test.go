@@ -1,0 +1,48 @@
+package isolation
+
+import (
+	"database/sql"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/go-sql-driver/mysql"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/deployment"
+)
+
+// TestLostLocks has transactions take a lock and then read a snapshot, in which they find no row in a log. After a leader transfer
+// another transaction adds that row, and takes a lock that it should have waited for. Nothing in the locked range changes.
+func TestLostLocks(t *testing.T) {
+	cases := []struct{ first, second string }{ // # is the number of the case
+		{"INSERT INTO t VALUES (#5, #5)", "DELETE FROM t WHERE k = #5"},
+		{"UPDATE t SET k = #5 WHERE id = #1", "DELETE FROM t WHERE k = #5"},
+		{"INSERT INTO log SELECT -id FROM t WHERE id = #1", "SELECT * FROM t WHERE id = #1 FOR UPDATE"},
+	}
+	c := deployment.Start(t, deployment.Recommended)
+	s := clusterSite(t, c, 1)
+	s.resetDatabase(t)
+	run := func(conn *sql.Conn, n int, statements ...string) {
+		for _, text := range statements {
+			_, err := conn.ExecContext(t.Context(), strings.ReplaceAll(text, "#", fmt.Sprint(n+1)))
+			require.NoError(t, err, text)
+		}
+	}
+	other := s.connect(t, 0)
+	run(other, 0, "CREATE TABLE t (id INT PRIMARY KEY, k INT, KEY (k))", "CREATE TABLE log (n INT)")
+	var open []*sql.Conn
+	for n, x := range cases {
+		open = append(open, s.connect(t, n+1))
+		run(open[n], n, "INSERT INTO t VALUES (#1, #1)", "BEGIN", x.first, "SELECT * FROM log WHERE n = #")
+	}
+	var leader string
+	require.NoError(t, other.QueryRowContext(t.Context(), `SELECT store_id FROM information_schema.tikv_region_peers
+		JOIN information_schema.tikv_region_status USING (region_id) WHERE is_leader AND table_name = 't'`).Scan(&leader))
+	c.TransferLeaders(t, leader)
+	for n, x := range cases {
+		run(other, n, "BEGIN", "INSERT INTO log VALUES (#)", x.second, "COMMIT")
+		_, err := open[n].ExecContext(t.Context(), "COMMIT")
+		require.ErrorIs(t, err, &mysql.MySQLError{Number: 1213}, x.first)
+	}
+}
