@@ -3,6 +3,7 @@ package process
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"path/filepath"
 	"strconv"
 	"sync"
@@ -27,10 +28,14 @@ func (u *upgrade) requireGated() {
 	u.pending = state["latest_version"] != u.version.String()
 	require.Equal(u.t, !u.pending, state["finalized"])
 	require.Zero(u.t, state["blockers"])
-	if u.version >= feature.StoredSyntax.Version() {
-		return
+	var gated []string
+	if u.version < feature.StoredSyntax.Version() {
+		gated = append(gated, newSyntax, adoptCompatibility)
 	}
-	for _, text := range []string{newSyntax, adoptCompatibility} {
+	if u.version < feature.RangeLocks.Version() {
+		gated = append(gated, "SET GLOBAL scree_range_locks = ON")
+	}
+	for _, text := range gated {
 		_, err := u.gateways[0].open(u.t).Exec(text)
 		require.ErrorContains(u.t, err, "Error 1235")
 		require.ErrorContains(u.t, err, "scree ctl upgrade finalize")
@@ -71,6 +76,7 @@ func (u *upgrade) finalize() {
 	require.Equal(u.t, true, ctl(u.t, u.pd, "upgrade", "finalize")[0]["finalized"])
 	u.finalized = true
 	mustExec(u.t, u.gateways[1].open(u.t), newSyntax, "CALL new_syntax()")
+	u.requireRangeLocks()
 	if !u.pending {
 		u.replaceGateway(u.old, 0)
 		u.replace(u.old, &u.pd, "pd", 0)
@@ -86,6 +92,27 @@ func (u *upgrade) finalize() {
 		u.requireRefused("pd", 0)
 		u.pd = u.start(launch.Scree(u.t), "pd", 0)
 	})
+}
+
+// requireRangeLocks checks that an empty range that is locked at one gateway is locked at the other.
+func (u *upgrade) requireRangeLocks() {
+	for i, g := range u.gateways {
+		conn, err := g.open(u.t).Conn(u.t.Context())
+		require.NoError(u.t, err)
+		defer func() {
+			_, err := conn.ExecContext(u.t.Context(), "ROLLBACK")
+			require.NoError(u.t, errors.Join(err, conn.Close()))
+		}()
+		for _, text := range []string{"SET scree_range_locks = ON", "BEGIN"} {
+			_, err := conn.ExecContext(u.t.Context(), text)
+			require.NoError(u.t, err, text)
+		}
+		if _, err = conn.ExecContext(u.t.Context(), "SELECT * FROM account WHERE id > 2 FOR UPDATE NOWAIT"); i == 0 {
+			require.NoError(u.t, err)
+		} else {
+			require.ErrorContains(u.t, err, "Error 3572")
+		}
+	}
 }
 
 func (u *upgrade) requireRefused(role string, i int, flags ...string) {
