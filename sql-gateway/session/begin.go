@@ -28,6 +28,11 @@ func (e *execution) begin() error {
 	case effect.DefinesSchema:
 		return txn.CheckSnapshot()
 	}
+	switch e.node.(type) {
+	case *ast.SelectStmt, *ast.SetOprStmt, *ast.CommitStmt:
+	default:
+		txn.RelyOnLocks()
+	}
 	if e.effect == effect.ReadsRows && txn.AwaitsIntents() && !e.changesOrLocks() {
 		if err := e.lockIntents(); err != nil {
 			return err

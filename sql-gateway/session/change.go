@@ -1,8 +1,6 @@
 package session
 
 import (
-	"errors"
-	"io"
 	"strconv"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -11,8 +9,6 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/batchdml"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
-	"github.com/scree-db/scree/sql-gateway/exec/load"
-	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
@@ -140,18 +136,10 @@ func newChange(e *execution) *change {
 	return c
 }
 
-// run has dml run the statement. In a pessimistic transaction it locks the rows that it reads to change them. LOAD DATA, whose file
-// comes once, cannot be run again for that: what it writes is checked at COMMIT.
+// run has dml run the statement. In a pessimistic transaction it locks the rows that it reads to change them.
 func (c *change) run() (res *dml.Result, err error) {
 	if stmt, ok := c.node.(*ast.LoadDataStmt); ok {
-		c.env.CheckNow = c.env.CheckNow || c.txn.Pessimistic
-		if len(stmt.ColumnAssignments) > 0 && c.functionsUseTables() {
-			c.env.RowByRow, c.env.Flush, c.env.Settle = true, nil, nil
-		}
-		if res, err = c.load(stmt); err == nil && c.txn.DeclaresWrites() {
-			err = c.declareLoaded()
-		}
-		return res, err
+		return c.runLoad(stmt)
 	}
 	var reads *exec.Query
 	if _, insert := c.node.(*ast.InsertStmt); c.rows != nil && (!insert || c.rows.Locks) {
@@ -170,13 +158,18 @@ func (c *change) run() (res *dml.Result, err error) {
 		})
 		return res, err
 	}
+	return c.runPessimistic(reads, c.write)
+}
+
+// runPessimistic calls write for each attempt, and locks what it has written or found. reads may be nil.
+func (c *change) runPessimistic(reads *exec.Query, write func() (*dml.Result, error)) (res *dml.Result, err error) {
 	// New rows with hidden row IDs need no locks, because no other transaction can have those IDs. An INSERT into a table without
 	// unique keys therefore makes no request, unless the transaction still needs its primary lock.
 	filter := dml.LockFilter{Tables: c.execution, SkipHiddenIDs: c.env.Txn.HoldsLocks() && c.InsertsOnly()}
 	err = c.lockRows(transaction.Change, record.ExclusiveLock(c.s.vars), reads, func() (_ record.Keys, err error) {
 		txn := c.env.Txn
 		c.toLock, c.env.Found = record.KeysIn(c.keyRoom[:]), &c.toLock
-		if res, err = c.write(); err != nil {
+		if res, err = write(); err != nil {
 			return c.toLock, err
 		}
 		err = txn.EachWrittenSince(c.undoTo, func(written [][]byte) error {
@@ -194,10 +187,15 @@ func (c *change) run() (res *dml.Result, err error) {
 	return res, err
 }
 
-func (c *change) write() (_ *dml.Result, err error) {
+// checkConstraintsWithRanges has the search of the current attempt, if there is one, protect the reads of unique and foreign keys.
+func (c *change) checkConstraintsWithRanges() {
 	if constraints := c.locking.Search.Constraints(); constraints != nil {
 		c.env.Constraints, c.env.Guard = constraints, nil
 	}
+}
+
+func (c *change) write() (_ *dml.Result, err error) {
+	c.checkConstraintsWithRanges()
 	if c.returns != nil {
 		if err := c.returning.Close(); err != nil { // the rows of a run that met a lock conflict
 			return nil, err
@@ -219,50 +217,6 @@ func (c *change) write() (_ *dml.Result, err error) {
 	default:
 		return nil, sqlerr.StatementNotSupported(c.text)
 	}
-}
-
-// load reads the file of LOAD DATA from the client, or without LOCAL from this machine.
-func (c *change) load(stmt *ast.LoadDataStmt) (*dml.Result, error) {
-	if stmt.FileLocRef != ast.FileLocClient {
-		return c.serverFile(stmt)
-	}
-	if !c.s.gw.Globals.On("local_infile") {
-		return nil, mysql.NewErr(mysql.ErrNotAllowedCommand)
-	}
-	file, err := c.w.LocalFile(stmt.Path)
-	if err != nil {
-		return nil, err
-	}
-	res, err := c.loadFile(stmt, clientFile{c.ctx, file})
-	if cerr := file.Close(); cerr != nil {
-		return nil, cerr // the stream is broken: nothing else matters
-	}
-	return res, err
-}
-
-// serverFile runs LOAD DATA without LOCAL, or IMPORT INTO from files. The gateway reads the files itself.
-func (c *change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error) {
-	files, done, err := c.s.gw.Files.Find(c.ctx, stmt.Path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, done()) }()
-	if c.importing != nil {
-		return c.importing.Load(c.ctx, stmt, files, c.loadFile, c.s.groups.running.Load().Yield)
-	}
-	if len(files) != 1 {
-		return nil, serverfiles.NotFound(stmt.Path)
-	}
-	in, err := files[0].Open()
-	if err != nil {
-		return nil, err
-	}
-	res, err = c.loadFile(stmt, in)
-	return res, errors.Join(err, in.Close())
-}
-
-func (c *change) loadFile(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, error) {
-	return load.Run(c.ctx, c.env, stmt, file, load.Options{Staging: c.staging()})
 }
 
 // runBatches runs non-transactional DML.

@@ -58,21 +58,6 @@ func (e *execution) sources(intent transaction.Intent) transaction.Sources {
 	return transaction.NoSources
 }
 
-// declareLoaded makes searches wait for the rows of LOAD DATA in a pessimistic transaction.
-func (c *change) declareLoaded() error {
-	txn := c.env.Txn
-	err := txn.EachWrittenSince(c.undoTo, func(written [][]byte) error {
-		for _, key := range written {
-			txn.DeclareWrite(key)
-		}
-		return c.ctx.Err()
-	})
-	if err != nil {
-		return err
-	}
-	return c.lockIntents()
-}
-
 // lockIntents takes the intents that the transaction has not taken yet.
 func (e *execution) lockIntents() error {
 	e.SetWaiting(true)

@@ -175,11 +175,11 @@ func (t *Txn) ProtectRanges(locks []RangeLock, ts uint64) {
 	t.ranges.protect(t.ranges.unprotected(locks, ts))
 }
 
-// RelyOnLocks records that a pessimistic transaction with range locks is about to do something that is right only while it holds
-// its locks, such as a read of a new snapshot. Commit then fails with *SerializationError if a store has lost one of them, and
-// another transaction may have had a conflicting lock since.
+// RelyOnLocks records that the transaction does something that may be right only while it holds its locks, such as a read without
+// one. Commit then fails with *SerializationError if a store has lost a lock, and another transaction may have had a conflicting one
+// since. It has no effect before Weigh has been called and the transaction has locks. It is safe for concurrent use.
 func (t *Txn) RelyOnLocks() {
-	if !t.holdsNothing() {
+	if n := t.ranges.weighed.Load(); t.pess != nil && (n > 1 || n == 1 && t.ranges.requested.Load()) {
 		t.ranges.uninterrupted.Store(true)
 	}
 }

@@ -28,6 +28,9 @@ import (
 func (m *Manager) Split(region, term uint64, regions []*metapb.Region, firstTerm uint64) {
 	m.memory.split(region, term, regions, firstTerm)
 	m.rangeLocks.split(region, term, regions, firstTerm)
+	if known, led := m.conc.syncedIn(region, term); led {
+		m.rangeLocks.splitHistory(region, known, regions, firstTerm)
+	}
 }
 
 func (m *memoryLocks) split(id, term uint64, regions []*metapb.Region, firstTerm uint64) {

@@ -2,6 +2,7 @@ package txn
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,14 +10,15 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/kvproto/pkg/metapb"
 
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
 // A lost lock is usually harmless if its keys are unchanged at commit, because the transaction might as well have taken it then.
-// That is not so if the transaction has since read a newer snapshot or used a user-level lock. Its commit therefore carries
-// storage.Uninterrupted, and fails if another transaction may have had a conflicting lock in the meantime:
+// That is not so if the transaction has relied on it, as by a read without locks. Its commit then carries storage.Uninterrupted, and
+// fails if another transaction may have had a conflicting lock in the meantime:
 //
 //	the transaction began      a lock that it does not hold
 //	-------------------------  -----------------------------------------------------------------------------------------
@@ -30,6 +32,8 @@ type grantHistory struct {
 	term   uint64
 	began  time.Time
 	grants []pastGrant
+	// parent is set if the leadership continues that of a region which this store has split.
+	parent *synced
 }
 
 type pastGrant struct {
@@ -40,7 +44,7 @@ type pastGrant struct {
 
 const (
 	// pastGrantsMax is the length at which a history is widened to whole indexes, or else to its region.
-	pastGrantsMax = 32
+	pastGrantsMax = 128
 	// historyLife is how long details are kept. Clients keep the locks of a pessimistic transaction alive for no longer.
 	historyLife = time.Hour
 )
@@ -106,6 +110,21 @@ func (t *rangeTable) noteGranted(at leadership, txn uint64, ranges []storage.Rea
 	}
 }
 
+// splitHistory has the first leaderships of new regions continue one of their parent, of which known is true.
+func (t *rangeTable) splitHistory(id uint64, known synced, regions []*metapb.Region, firstTerm uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	parent := t.histories[id]
+	if parent == nil || parent.term != known.term {
+		parent = &grantHistory{began: t.now()}
+	}
+	for _, r := range regions {
+		if child := r.GetId(); child != id {
+			t.histories[child] = &grantHistory{firstTerm, parent.began, slices.Clone(parent.grants), cmp.Or(parent.parent, &known)}
+		}
+	}
+}
+
 // retainHistories drops what no transaction can ask for any more. The caller holds t.mu.
 func (t *rangeTable) retainHistories(here func(regionID uint64) (term uint64, ok bool)) {
 	oldest := t.now().Add(-historyLife)
@@ -131,10 +150,13 @@ func (t *rangeTable) interrupted(at leadership, known synced, txn uint64, r stor
 	if region.holder(txn).has(r) {
 		return false
 	}
+	h := t.histories[at.region]
+	if h != nil && h.term == at.term && h.parent != nil {
+		known = *h.parent
+	}
 	if _, noted := t.incomplete[txn]; noted || stale || txn <= known.previousBegan {
 		return true
 	}
-	h := t.histories[at.region]
 	return txn <= known.began && h != nil && h.conflicts(txn, r)
 }
 
@@ -184,6 +206,9 @@ func (m *Manager) Merge(target uint64) {
 	t := m.rangeLocks
 	t.mu.Lock()
 	newest := t.newest
+	if h := t.histories[target]; h != nil {
+		h.parent = nil
+	}
 	t.mu.Unlock()
 	m.conc.Extend(target)
 	m.conc.forgetLeaderships(target, newest)

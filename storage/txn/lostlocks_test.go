@@ -81,6 +81,18 @@ func TestUninterrupted(t *testing.T) {
 	require.False(t, w.interruptedKey(second(201), "w"))
 }
 
+func TestNewRegionContinuesHistory(t *testing.T) {
+	s, w := newLedStore(t)
+	s.term++
+	w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, tso.Compose(100, 0), 10*time.Millisecond)
+	old := tso.Compose(95, 0)
+	require.Nil(t, w.checkRange(old+1, "p", "q"))
+	_, right := s.halve(w, "m", firstTerm)
+	w.m.conc.SetSyncedAfter(childID, firstTerm, tso.Compose(101, 0), time.Millisecond)
+	require.True(t, right.interruptedKey(old, "p"))
+	require.False(t, right.interruptedKey(old, "x"))
+}
+
 func TestExpiredLockIsInterrupted(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
 		require.Nil(w, w.shareRange(10, "a", "c"))
@@ -92,7 +104,7 @@ func TestExpiredLockIsInterrupted(t *testing.T) {
 
 // TestGrantHistoryIsAnUpperBound checks that a history stays short, forgets no grant, and keeps the indexes of a few tables apart.
 func TestGrantHistoryIsAnUpperBound(t *testing.T) {
-	for _, tables := range []int64{1, 5, 100} {
+	for _, tables := range []int64{1, 40, 900} {
 		random, h := rand.New(rand.NewPCG(1, 2)), new(grantHistory)
 		var all []storage.ReadRange
 		point := func(table int64) storage.ReadRange {

@@ -3,12 +3,14 @@ package isolation
 import (
 	"context"
 	"database/sql"
+	"io"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
+	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/sqlscript"
@@ -17,8 +19,9 @@ import (
 // testConcurrency runs scripts of several sessions, in databases of their own. The block "sql a" runs statements in session
 // a, "start a" starts one and reports whether it "waits" for a lock or is done, "join a" reports what came of it. Sessions
 // come with their first block. The judge is not asked about blocks with "ours" behind the name. A block with
-// "with-range-locks" or "without-range-locks" runs only in that mode.
+// "with-range-locks" or "without-range-locks" runs only in that mode. The file "Reader::row" has the line "1<TAB>7".
 func testConcurrency(t *testing.T, at *site) {
+	mysql.RegisterReaderHandler("row", func() io.Reader { return strings.NewReader("1\t7\n") })
 	paths, err := filepath.Glob("../../testdata/sql/concurrency/*.sql")
 	require.NoError(t, err)
 	require.NotEmpty(t, paths)

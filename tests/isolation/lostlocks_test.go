@@ -12,13 +12,17 @@ import (
 	"github.com/scree-db/scree/tests/deployment"
 )
 
-// TestLostLocks has transactions take a lock and then read a snapshot, in which they find no row in a log. After a leader transfer
-// another transaction adds that row, and takes a lock that it should have waited for. Nothing in the locked range changes.
+// TestLostLocks has transactions take a lock and then find no row in a log, without keeping that locked. After a leader
+// transfer another transaction adds that row, and takes a lock that it should have waited for. The locked range is unchanged.
 func TestLostLocks(t *testing.T) {
-	cases := []struct{ first, second string }{ // # is the number of the case
-		{"INSERT INTO t VALUES (#5, #5)", "DELETE FROM t WHERE k = #5"},
-		{"UPDATE t SET k = #5 WHERE id = #1", "DELETE FROM t WHERE k = #5"},
-		{"INSERT INTO log SELECT -id FROM t WHERE id = #1", "SELECT * FROM t WHERE id = #1 FOR UPDATE"},
+	const insert, query, remove = "INSERT INTO t VALUES (#5, #5)", "SELECT * FROM log WHERE n = #", "DELETE FROM t WHERE k = #5"
+	cases := []struct{ level, first, read, second string }{ // # is the number of the case
+		{"REPEATABLE READ", insert, query, remove},
+		{"REPEATABLE READ", insert, query + " FOR UPDATE SKIP LOCKED", remove},
+		{"REPEATABLE READ", insert, "CHECKSUM TABLE log", remove},
+		{"READ COMMITTED", insert, "DELETE FROM log WHERE n = #", remove},
+		{"READ COMMITTED", "UPDATE t SET k = #5 WHERE id = #1", query, remove},
+		{"REPEATABLE READ", "SET @k = (SELECT k FROM t WHERE id = #1)", query, "SELECT * FROM t WHERE id = #1 FOR UPDATE"},
 	}
 	c := deployment.Start(t, deployment.Recommended)
 	s := clusterSite(t, c, 1)
@@ -34,7 +38,7 @@ func TestLostLocks(t *testing.T) {
 	var open []*sql.Conn
 	for n, x := range cases {
 		open = append(open, s.connect(t, n+1))
-		run(open[n], n, "INSERT INTO t VALUES (#1, #1)", "BEGIN", x.first, "SELECT * FROM log WHERE n = #")
+		run(open[n], n, "INSERT INTO t VALUES (#1, #1)", "SET TRANSACTION ISOLATION LEVEL "+x.level, "BEGIN", x.first, x.read)
 	}
 	var leader string
 	require.NoError(t, other.QueryRowContext(t.Context(), `SELECT store_id FROM information_schema.tikv_region_peers
@@ -43,6 +47,6 @@ func TestLostLocks(t *testing.T) {
 	for n, x := range cases {
 		run(other, n, "BEGIN", "INSERT INTO log VALUES (#)", x.second, "COMMIT")
 		_, err := open[n].ExecContext(t.Context(), "COMMIT")
-		require.ErrorIs(t, err, &mysql.MySQLError{Number: 1213}, x.first)
+		require.ErrorIs(t, err, &mysql.MySQLError{Number: 1213}, x)
 	}
 }

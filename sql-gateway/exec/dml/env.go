@@ -47,6 +47,8 @@ type Env struct {
 	// Found, when not nil, collects the record keys of rows that the statement met and did not write: UPDATE of a row to what it
 	// is, INSERT IGNORE over one. A pessimistic transaction locks them like others.
 	Found *record.Keys
+	// Skipped, when not nil, collects the taken keys for which IGNORE has skipped rows.
+	Skipped *record.Keys
 	// Progress, when not nil, is called with the rows done so far.
 	Progress func(rows uint64)
 	// Flush, when not nil, commits what is buffered and starts a new transaction (LOAD DATA in batches); it updates Txn.

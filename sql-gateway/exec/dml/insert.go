@@ -284,7 +284,9 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 			return in.tg.duplicate(c.index, r)
 		case dupIgnore:
 			in.copies++
-			in.env.found(c.key)
+			if in.env.found(c.key); in.env.Skipped != nil {
+				in.env.Skipped.Add(in.env.Txn, slices.Clone(c.taken))
+			}
 			in.env.Plan.Expr.Warnings.Add(in.tg.duplicate(c.index, r))
 			return nil
 		case dupUpdate:

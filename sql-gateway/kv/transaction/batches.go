@@ -3,8 +3,11 @@ package transaction
 import (
 	"context"
 	"errors"
+	"slices"
+	"time"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -69,6 +72,43 @@ func (b *batches) renew(ctx context.Context) error {
 	txn, err := b.state.Renew(ctx, b.mode)
 	if err == nil {
 		b.env.Txn = txn.Txn
+	}
+	return err
+}
+
+// ConfirmDuplicates waits for the transactions that are changing keys which txn has found taken, and clears keys. A statement that
+// commits in batches cannot run again, so it fails with *kvclient.SerializationError if one of the keys is then free.
+func (s *State) ConfirmDuplicates(ctx context.Context, txn *kvclient.Txn, keys *record.Keys, wait time.Duration) error {
+	defer keys.Clear()
+	return s.LockError(ctx, keys.Each(func(found [][]byte) error {
+		var stored [][]byte
+		var locks []kvclient.RangeLock
+		for _, key := range found {
+			if _, own := txn.Written(key); !own {
+				stored, locks = append(stored, key), append(locks, kvclient.RangeLock{KeyRange: kvclient.PointRange(key)})
+			}
+		}
+		if len(stored) == 0 {
+			return nil
+		}
+		locker := txn.RangeLocker()
+		defer locker.Close()
+		if err := locker.Await(ctx, locks, txn.ReadTS(), wait); !errors.As(err, new(*kvclient.WriteConflictError)) {
+			return err
+		}
+		return s.requireTaken(ctx, stored)
+	}))
+}
+
+func (s *State) requireTaken(ctx context.Context, keys [][]byte) error {
+	latest, err := s.gateway.Client.Begin(ctx)
+	if err != nil {
+		return err
+	}
+	defer latest.Rollback()
+	taken, err := latest.BatchGet(ctx, keys)
+	if i := slices.IndexFunc(keys, func(key []byte) bool { return taken[string(key)] == nil }); err == nil && i >= 0 {
+		return &kvclient.SerializationError{Key: keys[i]}
 	}
 	return err
 }

@@ -13,7 +13,6 @@ import (
 // An UPDATE or DELETE by primary key has its lock before it knows the index entries, and would need a second round trip. It takes
 // the intents in the background instead. To other transactions that is as if the statement had run a moment later. Its own
 // transaction could tell the difference only by a new snapshot or by a user-level lock, so it waits for its intents before both.
-// For the same reason, only a transaction that does one of these is harmed by a lock that is lost and taken again at commit.
 
 // lockWritten locks the keys that the attempt has written or found, and takes the intents that it has declared.
 func (s *Statement) lockWritten(ctx context.Context, keys record.Keys) error {
@@ -52,9 +51,10 @@ func (s *State) LockIntents(ctx context.Context) error {
 	return s.LockError(ctx, s.txn.LockIntents(ctx, s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds(), nil))
 }
 
-// RelyOnLocks calls kvclient.Txn.RelyOnLocks of the open transaction, if there is one with range locks.
+// RelyOnLocks calls kvclient.Txn.RelyOnLocks of the open transaction, if there is one. Everything counts as relying on locks, except
+// COMMIT and the reads that stay locked themselves. Reads of tables call it by themselves.
 func (s *State) RelyOnLocks() {
-	if s.txn != nil && s.txn.DeclaresWrites() {
+	if s.txn != nil {
 		s.txn.RelyOnLocks()
 	}
 }

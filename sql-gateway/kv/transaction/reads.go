@@ -71,9 +71,6 @@ func (s *State) BeginStatement(ctx context.Context, intent Intent) error {
 		return nil
 	}
 	ts := s.timestampFor(intent)
-	if intent != Incidental && (ts == newest || ts == renewedSnapshot) {
-		s.RelyOnLocks()
-	}
 	if err := s.txn.readAt(ctx, ts); err != nil || ts != renewedSnapshot {
 		return err
 	}
@@ -88,7 +85,6 @@ func (s *State) Settle(ctx context.Context, a *Access) error {
 	if a.Intent = Query; s.txn == nil || s.timestampFor(Query) != renewedSnapshot {
 		return nil
 	}
-	s.RelyOnLocks()
 	return s.renewSnapshot(ctx)
 }
 
@@ -134,6 +130,9 @@ func (s *State) OpenForGets(ctx context.Context, single Mode, intent Intent) (*T
 // RecordRead fixes the snapshot if the client comes to depend on it by a read with the given intent. That is so for all reads of an
 // optimistic transaction. In a pessimistic one, the intents above Query read the latest rows, or may yet do so.
 func (t *Transaction) RecordRead(intent Intent) {
+	if !intent.Locks() {
+		t.RelyOnLocks()
+	}
 	if !t.Pessimistic || intent <= Query {
 		t.fixed.Store(true)
 	}

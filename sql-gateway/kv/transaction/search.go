@@ -82,10 +82,14 @@ func (s *Search) Table(def *schema.Table) *TableSearch {
 	if s == nil || def == nil {
 		return nil
 	}
-	if t := s.table(def.ID); !t.ignored {
-		return t
+	t := s.table(def.ID)
+	if !t.known && (t.ignored || s.how != lockRanges) {
+		s.st.Txn.RelyOnLocks()
 	}
-	return nil
+	if t.ignored {
+		return nil
+	}
+	return t
 }
 
 // table returns the element of a table. Unless the statement has said otherwise, a new one is for a target or a source.
@@ -108,9 +112,7 @@ func (s *Search) table(id int64) *TableSearch {
 	case target:
 		t.passesLocked = s.how == awaitRanges && st.Sources == UpdateSources
 	case st.Txn.noGapLocks:
-		if t.ignored, t.lasting = st.Sources < AllSources, true; t.ignored { // it reads a new snapshot of the table
-			st.Txn.RelyOnLocks()
-		}
+		t.ignored, t.lasting = st.Sources < AllSources, true
 	default:
 		t.ignored = st.Sources == NoSources
 	}

@@ -98,6 +98,7 @@ func (s *Statement) Run(ctx context.Context, try func() (record.Keys, error)) er
 }
 
 func (s *Statement) endSearch() {
+	s.Txn.Weigh()
 	s.Search.clear()
 	s.Search.locker.Close()
 	s.Search = nil

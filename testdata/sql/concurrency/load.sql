@@ -1,0 +1,114 @@
+# LOAD DATA and the rows of other transactions.
+
+sql a with-range-locks
+CREATE TABLE t (id INT PRIMARY KEY, v INT);
+INSERT INTO t VALUES (1, 0);
+----
+OK, 0 rows affected
+OK, 1 rows affected
+
+# In a transaction it waits for a deletion, whatever its snapshot has.
+sql b with-range-locks
+BEGIN;
+SELECT v FROM t;
+----
+OK, 0 rows affected
+0
+
+sql a with-range-locks
+BEGIN;
+DELETE FROM t WHERE id = 1;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+
+start b with-range-locks
+LOAD DATA LOCAL INFILE 'Reader::row' INTO TABLE t
+----
+waits
+
+sql a with-range-locks
+COMMIT;
+----
+OK, 0 rows affected
+
+join b with-range-locks
+----
+OK, 1 rows affected
+
+sql b with-range-locks
+COMMIT;
+SELECT v FROM t;
+----
+OK, 0 rows affected
+7
+
+# It locks a duplicate that it skips.
+sql b with-range-locks
+BEGIN;
+LOAD DATA LOCAL INFILE 'Reader::row' INTO TABLE t;
+----
+OK, 0 rows affected
+OK, 0 rows affected
+
+start a with-range-locks
+DELETE FROM t WHERE id = 1
+----
+waits
+
+sql b with-range-locks
+UPDATE t SET v = 8 WHERE id = 1;
+COMMIT;
+----
+OK, 1 rows affected
+OK, 0 rows affected
+
+join a with-range-locks
+----
+OK, 1 rows affected
+
+# In autocommit mode it waits for a duplicate too.
+sql a with-range-locks
+INSERT INTO t VALUES (1, 0);
+BEGIN;
+UPDATE t SET v = 1 WHERE id = 1;
+----
+OK, 1 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
+
+start b with-range-locks
+LOAD DATA LOCAL INFILE 'Reader::row' INTO TABLE t
+----
+waits
+
+sql a with-range-locks
+COMMIT;
+----
+OK, 0 rows affected
+
+join b with-range-locks
+----
+OK, 0 rows affected
+
+# It cannot run again if the duplicate is then gone. MySQL inserts the row.
+sql a with-range-locks ours
+BEGIN;
+DELETE FROM t WHERE id = 1;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+
+start b with-range-locks ours
+LOAD DATA LOCAL INFILE 'Reader::row' INTO TABLE t
+----
+waits
+
+sql a with-range-locks ours
+COMMIT;
+----
+OK, 0 rows affected
+
+join b with-range-locks ours
+----
+ERROR 1213
