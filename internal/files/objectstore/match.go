@@ -5,11 +5,13 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 )
 
-// Match returns the objects that match name, which may contain the wildcards of path.Match. It returns fs.ErrNotExist if there are
-// none. If S3 denies the listing, a name without wildcards is returned unchecked and with size 0: reading it may be allowed.
+// Match returns the objects that match name, sorted by name. name may contain the wildcards of path.Match. It returns
+// fs.ErrNotExist if there are none. If S3 denies the listing, a name without wildcards is returned unchecked and with size 0:
+// reading it may be allowed.
 func Match(ctx context.Context, store Store, name string) (found []Object, err error) {
 	if name == "" {
 		return nil, errors.New("the URL names no object: want s3://BUCKET/people.csv or a pattern such as s3://BUCKET/2026/*.csv")
@@ -40,5 +42,6 @@ func Match(ctx context.Context, store Store, name string) (found []Object, err e
 	if len(found) == 0 {
 		return nil, fs.ErrNotExist
 	}
+	slices.SortFunc(found, func(a, b Object) int { return strings.Compare(a.Name, b.Name) })
 	return found, nil
 }

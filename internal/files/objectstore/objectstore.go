@@ -47,8 +47,8 @@ type Store interface {
 	// Put atomically creates or replaces an object with the output of write. The object is durable when Put returns. If write or
 	// the store fails, the previous object, if any, remains.
 	Put(ctx context.Context, name string, write func(w io.Writer) error) error
-	// List yields the objects whose names start with prefix, sorted by name. An error ends the sequence. Folder markers
-	// and lost+found directories are left out.
+	// List yields the objects whose names start with prefix, each once and in no particular order. An error ends the sequence.
+	// Folder markers and lost+found directories are left out.
 	List(ctx context.Context, prefix string) iter.Seq2[Object, error]
 	// Delete removes an object. It is not an error if the object does not exist.
 	Delete(ctx context.Context, name string) error

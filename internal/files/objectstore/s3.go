@@ -103,7 +103,7 @@ func (d *download) Close() error { return d.body.Close() }
 // List implements Store.
 func (b *bucket) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
-		l := &listing{b: b, prefix: b.prefix + prefix, yield: yield}
+		l := &listing{b: b, prefix: b.prefix + prefix, yield: yield, seen: make(map[string]bool)}
 		for !l.done {
 			if err := b.do(ctx, "list", prefix, func(c *client) error { return l.resume(ctx, c) }); err != nil {
 				yield(Object{}, err)
@@ -118,24 +118,32 @@ type listing struct {
 	b      *bucket
 	prefix string
 	yield  func(Object, error) bool
-	last   string // key
-	done   bool
+	seen   map[string]bool // keys
+	last   string          // key
+	// unsorted is set if the service does not list in key order, as with Amazon's directory buckets. It cannot continue after a key.
+	unsorted bool
+	done     bool
 }
 
-// resume yields the objects after l.last. It returns nil for a transient failure that follows progress, so that the time for
-// retries starts again.
+// resume yields the objects that it has not seen. It returns nil for a transient failure that follows progress, so that the time
+// for retries starts again.
 func (l *listing) resume(ctx context.Context, c *client) error {
-	start := l.last
+	start, seen := l.last, len(l.seen)
+	if l.unsorted {
+		start = ""
+	}
 	for o := range c.ListObjectsIter(ctx, l.b.name, minio.ListObjectsOptions{Prefix: l.prefix, StartAfter: start, Recursive: true}) {
 		switch {
-		case o.Err != nil && l.last != start && isTransient(o.Err):
+		case o.Err != nil && len(l.seen) > seen && isTransient(o.Err):
 			return nil
 		case o.Err != nil:
 			return o.Err
 		case !strings.HasPrefix(o.Key, l.prefix):
 			return errNotS3
+		case l.seen[o.Key]:
+			continue
 		}
-		l.last = o.Key
+		l.seen[o.Key], l.last, l.unsorted = true, o.Key, l.unsorted || o.Key < l.last
 		if !isFolderMarker(o.Key, o.Size) && !l.yield(Object{Name: o.Key[len(l.b.prefix):], Size: o.Size}, nil) {
 			l.done = true
 			return nil

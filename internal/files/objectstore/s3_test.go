@@ -95,6 +95,33 @@ func TestThrottledRequestsAreRetried(t *testing.T) {
 	require.ErrorContains(t, b.Delete(t.Context(), "large"), "SlowDown (HTTP 503)")
 }
 
+// A listing that is not sorted has each object once, even if it fails halfway. Match sorts it.
+func TestUnsortedListing(t *testing.T) {
+	server, b := startBucket(t)
+	var failed atomic.Bool
+	server.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		page := "<Contents><Key>dir/a</Key></Contents>"
+		switch q := r.URL.Query(); {
+		case q.Has("location"):
+			return false
+		case q.Get("start-after") != "":
+			page = "<Contents><Key>dir/c</Key></Contents>"
+		case q.Get("continuation-token") == "":
+			page = "<IsTruncated>true</IsTruncated><NextContinuationToken>next</NextContinuationToken>" +
+				"<Contents><Key>dir/c</Key></Contents><Contents><Key>dir/b</Key></Contents>"
+		case failed.CompareAndSwap(false, true):
+			objectstoretest.WriteError(w, http.StatusServiceUnavailable, "SlowDown")
+			return true
+		}
+		fmt.Fprintf(w, "<ListBucketResult>%s</ListBucketResult>", page)
+		return true
+	})
+	found, err := Match(t.Context(), b, "*")
+	require.NoError(t, err)
+	require.True(t, failed.Load())
+	require.Equal(t, []Object{{Name: "a"}, {Name: "b"}, {Name: "c"}}, found)
+}
+
 // A download that stalls resumes, and fails if it makes no more progress. So does a request without a response.
 func TestStalledRequests(t *testing.T) {
 	server, b := startBucket(t)
