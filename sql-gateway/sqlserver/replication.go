@@ -2,6 +2,7 @@ package sqlserver
 
 import (
 	"context"
+	"math/rand/v2"
 	"net"
 	"time"
 
@@ -34,7 +35,7 @@ func (s *Server) newChannels() *replica.Manager {
 			return election.Campaign(ctx, replicaLock+channel)
 		},
 		Leave:   func(_ context.Context, channel string) { election.Resign(replicaLock + channel) },
-		Dial:    replica.DialSource(g.Log, replicaPartBytes),
+		Dial:    replica.DialSource(g.Log, replicaPartBytes, rand.Uint32()),
 		Session: func() replica.Session { return apply.New(g) },
 		Workers: func() int { return int(max(g.Globals.Int("replica_parallel_workers"), 1)) },
 		Table: func(db, name string) *schema.Table {

@@ -42,7 +42,7 @@ type Channel struct {
 	Heartbeat float64 `json:"heartbeat"`
 	// IgnoreServers lists the server IDs whose changes are ignored.
 	IgnoreServers []uint32 `json:"ignore_servers,omitempty"`
-	// ServerID is the server_id with which the channel registers at its source.
+	// ServerID has its highest bit set. DialSource derives from it the server_id with which the channel registers at its source.
 	ServerID uint32 `json:"server_id"`
 
 	Filter Filter `json:"filter"`

@@ -17,7 +17,7 @@ func TestDialChecksLastTransaction(t *testing.T) {
 	require.NoError(t, err)
 	ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 5, Heartbeat: 30}
 	read := func(from replica.Position, n int) (ends []replica.Position, err error) {
-		stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1)(t.Context(), ch, from)
+		stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1, 0)(t.Context(), ch, from)
 		if err != nil {
 			return nil, err
 		}

@@ -73,14 +73,17 @@ type sourceInfo struct {
 }
 
 // DialSource returns the Dial for MySQL and MariaDB servers. Transactions that exceed partBytes in the log are split into parts.
-func DialSource(log *slog.Logger, partBytes int) Dial {
+//
+// A source ends the dump of a replica when another one registers with the same server ID, which stops the first channel. A copy of
+// the cluster has the stored IDs of the original, so each Dial varies them with salt, which must differ between processes.
+func DialSource(log *slog.Logger, partBytes int, salt uint32) Dial {
 	return func(ctx context.Context, ch *Channel, from Position) (Stream, error) {
 		server, from, err := inspectSource(ctx, ch, from)
 		if err != nil {
 			return nil, err
 		}
 		cfg := replication.BinlogSyncerConfig{
-			ServerID: ch.ServerID, Flavor: binlog.MySQLFlavor, Host: ch.hostname(), Port: ch.Port,
+			ServerID: ch.ServerID ^ salt>>1, Flavor: binlog.MySQLFlavor, Host: ch.hostname(), Port: ch.Port,
 			User: ch.User, Password: ch.Password, TLSConfig: tlsOf(ch),
 			RawModeEnabled: true, VerifyChecksum: true, DisableRetrySync: true, DiscardGTIDSet: true,
 			HeartbeatPeriod: time.Duration(ch.Heartbeat * float64(time.Second)), ReadTimeout: readTimeout(ch), EventCacheCount: eventsAhead,

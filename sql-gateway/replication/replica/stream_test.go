@@ -27,7 +27,8 @@ func TestCompressedTimestampsAreInUTC(t *testing.T) {
 	port, err := strconv.ParseUint(s.Port, 10, 16)
 	require.NoError(t, err)
 	ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 5, Heartbeat: 30}
-	stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20)(t.Context(), ch, replica.Position{File: replicatest.File})
+	dial := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20, 0)
+	stream, err := dial(t.Context(), ch, replica.Position{File: replicatest.File})
 	require.NoError(t, err)
 	defer stream.Close()
 	for {
@@ -40,6 +41,21 @@ func TestCompressedTimestampsAreInUTC(t *testing.T) {
 	}
 }
 
+// A copy of a cluster registers under another server ID than the original, whose dump the source would otherwise end.
+func TestCopyHasItsOwnServerID(t *testing.T) {
+	s := replicatest.Start(t, replicatest.MySQL)
+	port, err := strconv.ParseUint(s.Port, 10, 16)
+	require.NoError(t, err)
+	ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 1<<31 | 5, Heartbeat: 30}
+	for _, salt := range []uint32{1 << 31, 1 << 31, 10} {
+		dial := replica.DialSource(slog.New(slog.DiscardHandler), 1, salt)
+		stream, err := dial(t.Context(), ch, replica.Position{File: replicatest.File})
+		require.NoError(t, err)
+		stream.Close()
+	}
+	require.Equal(t, []uint32{3<<30 | 5, 3<<30 | 5, 1 << 31}, s.Replicas())
+}
+
 // Neither the stream nor the check of the log sends KILL, which may reach another server than the dump did. Frequent heartbeats
 // let the source notice the closed connection instead.
 func TestClosingKillsNoSession(t *testing.T) {
@@ -49,7 +65,7 @@ func TestClosingKillsNoSession(t *testing.T) {
 	ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 5, Heartbeat: 3600}
 	from := replica.Position{File: replicatest.File, Pos: 4}
 	for range 2 { // the second time with a fingerprint to check
-		stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20)(t.Context(), ch, from)
+		stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20, 0)(t.Context(), ch, from)
 		require.NoError(t, err)
 		tx, err := stream.Next(t.Context())
 		require.NoError(t, err)
@@ -81,7 +97,7 @@ func TestStreamAssemblesTransactions(t *testing.T) {
 			require.NoError(t, err)
 			ch := &replica.Channel{Host: "127.0.0.1", Port: uint16(port), User: "repl", Password: "secret", ServerID: 5, Heartbeat: 30}
 			from := replica.Position{File: replicatest.File, Pos: 4}
-			stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20)(t.Context(), ch, from)
+			stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1<<20, 0)(t.Context(), ch, from)
 			require.NoError(t, err)
 			defer stream.Close()
 			var got []string
@@ -105,7 +121,7 @@ func TestStreamSplitsLargeTransactions(t *testing.T) {
 	from := replica.Position{File: replicatest.File, Pos: s.Transaction("Nüsse")}
 	for _, applied := range []int{0, 1, 4, 5} {
 		from.Rows = applied
-		stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1)(t.Context(), ch, from)
+		stream, err := replica.DialSource(slog.New(slog.DiscardHandler), 1, 0)(t.Context(), ch, from)
 		require.NoError(t, err)
 		var got []string
 		for part := true; part; {

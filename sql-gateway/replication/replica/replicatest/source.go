@@ -53,15 +53,16 @@ var (
 const File = "bin.000002"
 
 // Source serves a log to the user "repl" with the password "secret". Each connection has its own goroutine. mu guards queries,
-// and streams, which the test's cleanup terminates.
+// replicas, and streams, which the test's cleanup terminates.
 type Source struct {
 	server.EmptyReplicationHandler
 	Port string
 	log  Log
 
-	mu      sync.Mutex
-	queries []string
-	streams []*replication.BinlogStreamer
+	mu       sync.Mutex
+	queries  []string
+	replicas []uint32
+	streams  []*replication.BinlogStreamer
 }
 
 // Queries returns the statements that the source has received.
@@ -142,7 +143,19 @@ func (s *session) HandleQuery(query string) (*mysql.Result, error) {
 }
 
 // HandleRegisterSlave implements server.ReplicationHandler.
-func (s *Source) HandleRegisterSlave([]byte) error { return nil }
+func (s *Source) HandleRegisterSlave(request []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.replicas = append(s.replicas, binary.LittleEndian.Uint32(request))
+	return nil
+}
+
+// Replicas returns the server IDs with which replicas have registered.
+func (s *Source) Replicas() []uint32 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.replicas)
+}
 
 // HandleBinlogDump implements server.ReplicationHandler.
 func (s *Source) HandleBinlogDump(from mysql.Position) (*replication.BinlogStreamer, error) {
