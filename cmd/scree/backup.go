@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"runtime/debug"
 	"strconv"
@@ -97,6 +98,10 @@ func newRestore() *cobra.Command {
 	return withLocation(cmd, restore)
 }
 
+func backupOrigin(pd *pdclient.Client) backup.Origin {
+	return backup.Origin{Drivers: pd.Drivers, Random: rand.Uint64}
+}
+
 // backupGCPercent is GOGC for scree backup. Scans allocate each pair, while few of them are live.
 const backupGCPercent = 400
 
@@ -115,7 +120,7 @@ func backUp(ctx context.Context, j backupJob, out io.Writer) error {
 	}
 	begin, meter := time.Now(), newProgress("backed up")
 	m, err := backup.Write(ctx, j.client, backup.Options{
-		To: j.location, Dispatch: j.dispatch, SafePoints: j.pd, Keyspaces: j.pd.Keyspaces,
+		To: j.location, Dispatch: j.dispatch, SafePoints: j.pd, Origin: backupOrigin(j.pd), Keyspaces: j.pd.Keyspaces,
 		Progress: meter.showKeys, Logger: slog.Default(),
 		Manifest: backup.Manifest{TS: j.at, ClusterID: j.pd.ClusterID(), Release: buildVersion(), Variables: variables},
 	})
@@ -147,6 +152,7 @@ func restore(ctx context.Context, j backupJob, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	printWarnings(out, done.Warnings)
 	_, err = fmt.Fprintf(out, "restored %d keys (%s) of %s in %v\n",
 		done.Pairs, formatSize(done.Bytes), done.Time.Format(time.RFC3339Nano),
 		time.Since(begin).Round(time.Millisecond))
@@ -157,6 +163,12 @@ func restore(ctx context.Context, j backupJob, out io.Writer) error {
 		_, err = fmt.Fprintf(out, "warning: columnar replicas are not built until tables are scanned: %v\n", done.AnnounceErr)
 	}
 	return err
+}
+
+func printWarnings(out io.Writer, warnings []string) {
+	for _, text := range warnings {
+		fmt.Fprintln(out, "warning:", text)
+	}
 }
 
 // formatSize formats a number of bytes in MiB.

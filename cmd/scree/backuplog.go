@@ -64,7 +64,7 @@ func writeLog(ctx context.Context, c connection, o *backup.LogOptions, out io.Wr
 	meter, changes, last := newProgress("changes up to"), int64(0), uint64(0)
 	defer meter.end()
 	o.SafePoints, o.ClusterID, o.Release, o.Logger = c.pd, c.pd.ClusterID(), buildVersion(), slog.Default()
-	o.Keyspaces, o.Progress = c.pd.Keyspaces, full.showKeys
+	o.Origin, o.Keyspaces, o.Progress = backupOrigin(c.pd), c.pd.Keyspaces, full.showKeys
 	o.Variables = func(ctx context.Context) (map[string]string, error) { return coordination.Variables(ctx, etcd) }
 	o.HistoryID = func(ctx context.Context) (string, error) { return coordination.HistoryID(ctx, etcd) }
 	o.Wrote = func(at uint64, n int64) {

@@ -52,6 +52,7 @@ func verify(ctx context.Context, store objectstore.Store, out io.Writer) error {
 	for _, r := range c.Interruptions() {
 		fmt.Fprintf(out, "there is no log between %s and %s\n", r.From.Format(time.RFC3339Nano), r.To.Format(time.RFC3339Nano))
 	}
+	printWarnings(out, c.Warnings())
 	meter := newProgress("read")
 	err = c.Verify(ctx, meter.showKeys)
 	meter.end()

@@ -63,5 +63,6 @@ var (
 	WritePrepared           = since(6, "write-prepared transactions")
 	SpatialTypes            = since(6, "spatial types")
 
-	RangeLocks = since(7, "range locks")
+	RangeLocks      = since(7, "range locks")
+	BackupTimelines = since(7, "timelines of backups")
 )

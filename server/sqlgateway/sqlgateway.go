@@ -6,10 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/node"
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
@@ -70,6 +72,7 @@ func Start(cluster *node.Cluster, c sqlserver.Config, adjust ...func(*ClientConf
 	g.Client = kvclient.New(client.Placement, client.Dialer, client.Options)
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
 	c.ClusterID, c.Keyspaces, c.Backups = cluster.PD().ClusterID(), cluster.PD().Keyspaces, cluster.Backups()
+	c.BackupOrigin = backup.Origin{Drivers: cluster.PD().Drivers, Random: rand.Uint64}
 	c.DataDir, c.Spill, c.Modules = cluster.Dir(), cluster.Spill(), cluster.Modules()
 	c.Backfill = backfillStores(cluster, c.Logger)
 	if c.LogBin {

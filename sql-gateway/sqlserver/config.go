@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/exec/backfill"
@@ -50,6 +51,8 @@ type Config struct {
 	ClusterID uint64
 	// Keyspaces gives the numbers of the cluster's keyspaces by their names, for backups; nil: there are none.
 	Keyspaces func(ctx context.Context) (map[string]uint32, error)
+	// BackupOrigin gives backups their timelines. It is required together with SafePoints.
+	BackupOrigin backup.Origin
 	// GatewayID distinguishes this gateway from the cluster's others; empty: it is the only one.
 	GatewayID string
 	// GCTick is how often this gateway looks after the garbage collection; 0: gcworker's default.

@@ -130,7 +130,7 @@ func (s *Server) addServices() {
 	g.Watches = &resourcegroup.Watches{Catalog: g.Catalog, Tasks: g.Tasks, Source: g.Peers.Self.Addr, Log: g.Log}
 	g.Backups = &backup.Gateway{
 		Client: g.Client, Catalog: g.Catalog, Etcd: g.Etcd, SafePoints: cfg.SafePoints, Keyspaces: cfg.Keyspaces,
-		ClusterID: cfg.ClusterID, Release: g.Release, Stores: cfg.Backups, Files: g.Files, Log: g.Log,
+		ClusterID: cfg.ClusterID, Release: g.Release, Origin: cfg.BackupOrigin, Stores: cfg.Backups, Files: g.Files, Log: g.Log,
 	}
 	g.Channels, g.History = s.newChannels(), s.newHistory()
 }

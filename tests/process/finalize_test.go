@@ -51,6 +51,7 @@ func (u *upgrade) undo() {
 	u.replaceStores(u.old)
 	u.replace(u.old, &u.pd, "pd", 0)
 	u.verify(u.gateways[0])
+	u.verifyBackups(u.old)
 }
 
 // redo upgrades again. A finalization on the way names the processes that are still old, unless it has nothing to do.

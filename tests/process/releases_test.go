@@ -127,6 +127,8 @@ type upgrade struct {
 	finalized bool
 	// pending is set if this release has a later cluster version than old, which it does from its first new feature on.
 	pending bool
+	// backups is the location of a schedule, or empty if old has none.
+	backups string
 
 	phase        int
 	finalQueries []string // queries that must succeed after the upgrade
@@ -181,6 +183,7 @@ func (u *upgrade) run() {
 	awaitReplicas(t, u.pd)
 	mustExec(t, u.gateways[0].open(t), "CREATE TABLE account (id INT PRIMARY KEY, v INT NOT NULL)",
 		"INSERT INTO account VALUES (1, 1000), (2, 1000)")
+	u.scheduleBackups()
 	u.runWorkload("all processes are old")
 	if !u.first { // its stores stop abruptly
 		u.writer = startSteadyWriter(t, u.gateways[0].open(t))
@@ -208,6 +211,7 @@ func (u *upgrade) run() {
 	for _, g := range u.gateways {
 		u.verify(g)
 	}
+	u.verifyBackups(current)
 }
 
 // verify uses all objects that the workloads have created.

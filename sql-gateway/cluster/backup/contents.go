@@ -3,10 +3,7 @@ package backup
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
 	"path"
 	"slices"
@@ -22,25 +19,36 @@ type Contents struct {
 	location objectstore.Store
 	// Full lists the full backups, oldest first.
 	Full []Full
-	log  []segment // sorted by From
-	raw  []rawCopy // oldest first; excludes the raw keys of full backups
+	log  []segment // the chain, sorted by From
+	raw  []rawCopy // those on the chain, oldest first; excludes the raw keys of full backups
+	// reached has the timestamp up to which each timeline is a part of the chain.
+	reached map[timeline]uint64
+	// stray lists the segments that are not on the chain, and notices those of the writers that have stopped.
+	stray      []segment
+	notices    []branch
+	unreadable []unreadable
 	// unfinished lists the directories that have data files but no manifest.
 	unfinished []string
 	// scheduled is set if the location is, or was, the destination of a schedule.
 	scheduled bool
-	// historyID is that of the end marker.
-	historyID string
+	// marker is the end marker of the location, or zero.
+	marker endMarker
 }
 
 // Full is a full backup in a backup location. Dir is its directory, or empty for the root of the location.
 type Full struct {
 	Dir string
 	*Manifest
+	standing standing
 }
 
-// wholeCluster returns the full backups that contain all tables. Only these can be the base of a log.
+func (f *Full) position() position { return position{f.Timeline, f.TS} }
+
+func (f *Full) location(c *Contents) objectstore.Store { return objectstore.Below(c.location, f.Dir) }
+
+// wholeCluster returns the full backups that contain all tables and are on the chain. Only these can be the base of a log.
 func (c *Contents) wholeCluster() []Full {
-	return slices.DeleteFunc(slices.Clone(c.Full), func(f Full) bool { return f.Part })
+	return slices.DeleteFunc(slices.Clone(c.Full), func(f Full) bool { return f.Part || f.standing != onChain })
 }
 
 // isFromCluster reports whether any of the full backups was taken from the given cluster.
@@ -48,37 +56,17 @@ func (c *Contents) isFromCluster(cluster uint64) bool {
 	return slices.ContainsFunc(c.Full, func(f Full) bool { return f.ClusterID == cluster })
 }
 
-// segment identifies one object of the log. A segment without a name is the end marker: nothing was committed in its span.
-type segment struct {
-	span
-	name string
-}
-
-const (
-	logDir = "log/"
-	// logEnd is the name of the end marker. It holds an endMarker as JSON.
-	logEnd        = logDir + "end.json"
-	segmentSuffix = ".log.zst"
-)
-
-// segmentName returns the object name of the segment for s. For human readers, the name starts with the end time.
-func segmentName(s span) string {
-	return tso.Time(s.To).UTC().Format(logDir+"2006-01-02/150405") + fmt.Sprintf("_%d_%d", s.From, s.To) + segmentSuffix
-}
-
-func parseSegment(name string) (s segment, ok bool) {
-	_, file, _ := strings.Cut(strings.TrimSuffix(path.Base(name), segmentSuffix), "_")
-	_, err := fmt.Sscanf(file, "%d_%d", &s.From, &s.To)
-	s.name = name
-	return s, err == nil && s.From < s.To && strings.HasPrefix(name, logDir) && strings.HasSuffix(name, segmentSuffix)
-}
-
-// Inspect lists the contents of a backup location.
+// Inspect lists the contents of a backup location. It fails for unreadable objects only if no other is readable, as with a wrong
+// key.
 func Inspect(ctx context.Context, location objectstore.Store) (*Contents, error) {
-	return inspect(ctx, location, func(string) bool { return true })
+	c, err := inspect(ctx, location, func(string) bool { return true })
+	if err == nil && len(c.unreadable) > 0 && len(c.Full) == 0 && c.marker.To == 0 {
+		return nil, c.unreadable[0].err
+	}
+	return c, err
 }
 
-// listObjects returns the names of the objects of a location. The destination of a schedule consists of the schedule's own
+// listObjects returns the sorted names of the objects of a location. The destination of a schedule consists of the schedule's own
 // directories, so that nothing else affects what it reports as restorable. Other locations exclude the destinations below them.
 func listObjects(ctx context.Context, location objectstore.Store) (names []string, err error) {
 	var nested []string
@@ -91,6 +79,7 @@ func listObjects(ctx context.Context, location objectstore.Store) (names []strin
 		}
 		names = append(names, o.Name)
 	}
+	slices.Sort(names)
 	scheduled := slices.Contains(names, claimName)
 	return slices.DeleteFunc(names, func(name string) bool {
 		return scheduled && !isScheduleObject(name) ||
@@ -105,38 +94,51 @@ func isScheduleObject(name string) bool {
 	return isFull || name == claimName || strings.HasPrefix(name, logDir)
 }
 
-// inspect is Inspect for the objects that include accepts, and the end marker.
-func inspect(ctx context.Context, location objectstore.Store, include func(name string) bool) (*Contents, error) {
+// inspect is Inspect for the objects that include accepts, and the end marker. known has end markers that are known from elsewhere.
+func inspect(ctx context.Context, location objectstore.Store, include func(name string) bool, known ...link) (*Contents, error) {
 	c := &Contents{location: location}
+	var err error
 	// A running log writes the end marker after its segments. In this order, the marker is never ahead of the listing.
-	if err := c.readEndMarker(ctx); err != nil {
-		return nil, err
+	if c.marker, err = readEndMarker(ctx, location); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		c.unreadable = append(c.unreadable, unreadable{logEnd, err})
 	}
-	files, finished := make(map[string]bool), make(map[string]bool) // directories with data files, and with a manifest
+	for _, marker := range append(known, c.marker.link) {
+		if s := (segment{link: marker}); s.To != 0 && !slices.Contains(c.log, s) {
+			c.log = append(c.log, s)
+		}
+	}
 	objects, err := listObjects(ctx, location)
 	if err != nil {
 		return nil, err
 	}
+	c.addObjects(ctx, slices.DeleteFunc(objects, func(name string) bool { return !include(name) }))
+	slices.SortFunc(c.raw, func(a, b rawCopy) int { return cmp.Compare(a.TS, b.TS) })
+	slices.SortFunc(c.Full, func(a, b Full) int { return cmp.Compare(a.TS, b.TS) })
+	c.followChain()
+	c.classify(ctx)
+	return c, context.Cause(ctx) // the reads of a cancelled call say nothing about their objects
+}
+
+// addObjects records objects in c, and reads those that are manifests.
+func (c *Contents) addObjects(ctx context.Context, objects []string) {
+	files, finished := make(map[string]bool), make(map[string]bool) // directories with data files, and with a manifest
 	for _, object := range objects {
-		if !include(object) {
-			continue
-		}
+		dir, name := path.Split(object)
 		c.scheduled = c.scheduled || object == claimName
 		if strings.HasSuffix(object, fileSuffix) {
-			dir, _ := path.Split(object)
 			files[dir] = true
-		}
-		if s, ok := parseSegment(object); ok {
+		} else if s, ok := parseSegment(object); ok {
 			c.log = append(c.log, s)
-			continue
-		}
-		dir, name := path.Split(object)
-		switch err := c.readManifest(ctx, dir, name); {
-		case errors.Is(err, fs.ErrNotExist): // a schedule has deleted it since the listing
-		case err != nil:
-			return nil, err
-		case name == manifestName, name == rawManifestName:
-			finished[dir] = true
+		} else if notice, ok := parseNotice(object); ok {
+			c.notices = append(c.notices, notice)
+		} else if name == manifestName || name == rawManifestName {
+			err := c.readManifest(ctx, dir, name)
+			if errors.Is(err, fs.ErrNotExist) { // a schedule has deleted it since the listing
+				continue
+			}
+			if finished[dir] = true; err != nil {
+				c.unreadable = append(c.unreadable, unreadable{object, err})
+			}
 		}
 	}
 	for dir := range files {
@@ -145,20 +147,6 @@ func inspect(ctx context.Context, location objectstore.Store, include func(name 
 		}
 	}
 	slices.Sort(c.unfinished)
-	slices.SortFunc(c.raw, func(a, b rawCopy) int { return cmp.Compare(a.TS, b.TS) })
-	slices.SortFunc(c.Full, func(a, b Full) int { return cmp.Compare(a.TS, b.TS) })
-	c.sortLog()
-	return c, nil
-}
-
-func (c *Contents) sortLog() {
-	slices.SortFunc(c.log, func(a, b segment) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To)) })
-}
-
-// addEndMarker adds an end marker that is known from elsewhere.
-func (c *Contents) addEndMarker(s span) {
-	c.log = append(c.log, segment{span: s})
-	c.sortLog()
 }
 
 // readManifest records the object dir+name in c if it is the manifest of a full backup or of a raw key copy.
@@ -178,31 +166,6 @@ func (c *Contents) readManifest(ctx context.Context, dir, name string) error {
 		c.raw = append(c.raw, *raw)
 	}
 	return nil
-}
-
-// endMarker has a span after the last segment in which nothing was committed. The span may be empty. Either way, it reveals the
-// loss of the last segments.
-type endMarker struct {
-	span
-	// HistoryID is LogOptions.HistoryID at the end of the span. Earlier releases did not record it.
-	HistoryID string `json:"history_id,omitempty"`
-}
-
-func (c *Contents) readEndMarker(ctx context.Context) error {
-	var m endMarker
-	err := readJSON(ctx, c.location, logEnd, &m)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	c.log, c.historyID = append(c.log, segment{span: m.span}), m.HistoryID
-	return nil
-}
-
-func writeEndMarker(ctx context.Context, location objectstore.Store, m endMarker) error {
-	return location.Put(ctx, logEnd, func(w io.Writer) error { return json.NewEncoder(w).Encode(m) })
 }
 
 // contiguousSegments returns the segments that cover the timestamps from..to, stopping at the first gap, and the timestamp that
@@ -227,10 +190,7 @@ func (c *Contents) resumePoints() (ends []uint64) {
 	if len(whole) == 0 {
 		return nil
 	}
-	end := uint64(0)
-	for _, s := range c.log {
-		end = max(end, s.To)
-	}
+	end := c.end().ts
 	if end > 0 {
 		ends = append(ends, end)
 	}
@@ -240,27 +200,18 @@ func (c *Contents) resumePoints() (ends []uint64) {
 	return ends
 }
 
-// lastSegmentEnd returns the start of the end marker that ends at end, which is where the last real segment ends. Without such a
-// marker it returns end.
-func (c *Contents) lastSegmentEnd(end uint64) uint64 {
+// lastSegmentEnd returns the position that a segment continues if its log resumes at end, which is one of resumePoints. That is the
+// start of the end marker that ends there, or else the end of a segment or a full backup.
+func (c *Contents) lastSegmentEnd(end uint64) position {
 	for _, s := range c.log {
 		if s.name == "" && s.To == end {
-			return s.From
+			return s.start()
 		}
 	}
-	return end
-}
-
-// Source is the input of a restore: a full backup and the log segments that follow it.
-type Source struct {
-	Full
-	location objectstore.Store
-	log      []segment
-	// At is the timestamp to restore to.
-	At uint64
-	// raw describes the raw keys, which were read at rawTS or soon after. It is nil if there are none.
-	raw   *RawKeys
-	rawTS uint64
+	if whole := c.wholeCluster(); end > c.end().ts {
+		return whole[len(whole)-1].position()
+	}
+	return c.end()
 }
 
 // Range is a time range in which a point-in-time restore is possible.
@@ -283,46 +234,5 @@ func (c *Contents) Ranges() (all []Range) {
 // latest is the largest timestamp.
 const latest = 1<<64 - 1
 
-// Source returns the full backup and the log segments that restore timestamp at. Zero selects the newest state. It is an
-// error if a gap in the log precedes that.
-func (c *Contents) Source(at uint64) (*Source, error) {
-	if len(c.Full) == 0 {
-		return nil, fmt.Errorf("%s has no finished backup", c.location)
-	}
-	full := c.wholeCluster()
-	if len(full) == 0 {
-		full = c.Full
-	}
-	i := len(full) - 1
-	for i >= 0 && full[i].TS > cmp.Or(at, latest) {
-		i--
-	}
-	if i < 0 {
-		return nil, fmt.Errorf("the oldest backup in %s was taken at %s", c.location, formatTS(full[0].TS))
-	}
-	return c.sourceFrom(full[i], at)
-}
-
-// sourceFrom is like Source for a given full backup.
-func (c *Contents) sourceFrom(full Full, at uint64) (*Source, error) {
-	at = cmp.Or(at, latest)
-	s := &Source{Full: full, location: c.location, At: full.TS}
-	if !s.Part {
-		s.log, s.At = c.contiguousSegments(s.TS, at)
-		if g, ok := c.gapAfter(s.At); ok && s.At < at {
-			return nil, fmt.Errorf("%w: to restore the last state before it, use --at %d or RESTORED_TS = '%[2]d'", c.gapError(g), s.At)
-		}
-	}
-	if at != latest && s.At < at {
-		return nil, fmt.Errorf("%s ends at %s: a later state cannot be restored", c.location, formatTS(s.At))
-	}
-	s.At = min(s.At, at)
-	s.raw, s.rawTS = c.rawAt(&s.Full, s.At)
-	return s, nil
-}
-
 // formatTS formats a timestamp for messages.
 func formatTS(ts uint64) string { return tso.Time(ts).UTC().Format("2006-01-02 15:04:05.000") + " UTC" }
-
-// Time returns s.At as a time in UTC.
-func (s *Source) Time() time.Time { return utc(s.At) }

@@ -56,7 +56,7 @@ type put struct {
 // writeSegment writes a log segment.
 func (p *testLocation) writeSegment(from, to int, puts ...put) {
 	s := span{at(from), at(to)}
-	require.NoError(p, p.Put(p.Context(), segmentName(s), func(out io.Writer) error {
+	require.NoError(p, p.Put(p.Context(), segmentName(link{span: s}), func(out io.Writer) error {
 		w, err := newSegmentWriter(out, segmentHead{ClusterID: 7, span: s, Variables: map[string]string{"from": fmt.Sprint("log ", to)}})
 		require.NoError(p, err)
 		for _, x := range puts {
@@ -121,7 +121,7 @@ func TestReplayAppliesNewestVersions(t *testing.T) {
 	p.writeSegment(50, 60)
 	_, _, err := p.restore(at(55))
 	require.ErrorContains(t, err, "has a gap between 1970-01-01 00:00:40.000 UTC and 1970-01-01 00:00:50.000 UTC")
-	require.NoError(t, writeEndMarker(t.Context(), p, endMarker{span: span{at(40), at(50)}}))
+	require.NoError(t, writeEndMarker(t.Context(), p, endMarker{link: link{span: span{at(40), at(50)}}}))
 	got, _, err := p.restore(at(55))
 	require.NoError(t, err)
 	require.Equal(t, []string{"x=1"}, got)
@@ -144,11 +144,11 @@ func TestLogResumePoints(t *testing.T) {
 	require.Equal(t, []uint64{at(20)}, ends())
 	p.writeFull("later/", 30)
 	require.Equal(t, []uint64{at(20), at(30)}, ends())
-	require.NoError(t, writeEndMarker(t.Context(), p, endMarker{span: span{at(20), at(40)}}))
+	require.NoError(t, writeEndMarker(t.Context(), p, endMarker{link: link{span: span{at(20), at(40)}}}))
 	require.Equal(t, []uint64{at(40)}, ends())
 	c, err := Inspect(t.Context(), p)
 	require.NoError(t, err)
-	require.Equal(t, at(20), c.lastSegmentEnd(at(40)), "the next segment begins where the last one ended")
+	require.Equal(t, at(20), c.lastSegmentEnd(at(40)).ts, "the next segment begins where the last one ended")
 }
 
 // Replay recreates the data of tables that garbage collection deleted after the full backup. It therefore keeps their drop records,
@@ -188,7 +188,7 @@ func TestVerifyFindsDamage(t *testing.T) {
 	require.ErrorContains(t, check(), "half/ is incomplete: the backup was not finished")
 	require.NoError(t, p.Delete(t.Context(), "half/000001"+fileSuffix))
 
-	name := segmentName(span{at(10), at(20)})
+	name := segmentName(link{span: span{at(10), at(20)}})
 	whole := p.read(name)
 	for i := 6; i < len(whole); i++ { // skip the zstd frame header, where some changes are harmless
 		damaged := bytes.Clone(whole)
@@ -225,7 +225,7 @@ func FuzzSegment(f *testing.F) {
 	require.NoError(f, errors.Join(w.add([]byte("k"), at(5), []byte("v")), w.add([]byte("k"), at(6), nil), w.close()))
 	f.Add(out.Bytes())
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		_, _ = readSegment(bytes.NewReader(text), s, func([]byte, uint64, []byte) error { return nil })
+		_, _ = readSegment(bytes.NewReader(text), link{span: s}, func([]byte, uint64, []byte) error { return nil })
 	})
 }
 
@@ -257,7 +257,7 @@ func TestLogGaps(t *testing.T) {
 				p.writeSegment(s[0], s[1])
 			}
 			if c.end != 0 {
-				require.NoError(t, writeEndMarker(t.Context(), p, endMarker{span: span{at(c.end), at(c.end)}}))
+				require.NoError(t, writeEndMarker(t.Context(), p, endMarker{link: link{span: span{at(c.end), at(c.end)}}}))
 			}
 			contents, err := Inspect(t.Context(), p)
 			require.NoError(t, err)
@@ -287,13 +287,13 @@ func TestVerifyFindsForeignBackupAndLostEnd(t *testing.T) {
 	}
 	p.writeFull("", 10, "a=1")
 	s := span{at(10), at(20)}
-	require.NoError(t, p.Put(t.Context(), segmentName(s), func(out io.Writer) error {
+	require.NoError(t, p.Put(t.Context(), segmentName(link{span: s}), func(out io.Writer) error {
 		w, err := newSegmentWriter(out, segmentHead{ClusterID: 7, span: s, Marked: true})
 		require.NoError(t, err)
 		return w.close()
 	}))
 	require.ErrorContains(t, check(), "log/end.json is missing")
-	require.NoError(t, writeEndMarker(t.Context(), p, endMarker{span: span{at(20), at(20)}}))
+	require.NoError(t, writeEndMarker(t.Context(), p, endMarker{link: link{span: span{at(20), at(20)}}}))
 	require.NoError(t, check())
 	require.NoError(t, (&Manifest{TS: at(15), ClusterID: 8}).write(t.Context(), objectstore.Below(p.Store, "other/")))
 	require.ErrorContains(t, check(), "other/ is a backup of another cluster")

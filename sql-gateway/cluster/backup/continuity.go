@@ -59,25 +59,3 @@ func (l *logWriter) restart(ctx context.Context, cause error) error {
 	l.Logger.Warn("restarting the log backup with a full backup", "cause", cause)
 	return l.takeBaseBackup(ctx)
 }
-
-// errOlderCopy is the errDiscontinuity of a cluster that does not know the end of its own log.
-var errOlderCopy = fmt.Errorf("%w: the cluster has returned to an older copy of its directories", errDiscontinuity)
-
-// announce implements logWriter.announce.
-func (o *owner) announce(ctx context.Context, to uint64) error {
-	_, err := o.update(ctx, func(p *Progress) { p.Announced = max(p.Announced, to) })
-	return err
-}
-
-// resume is logWriter.resumeFrom, unless the log ends after all that the schedule has announced. After that restart it moves the
-// end marker at once: the next announcement would otherwise make the old end look like one that can be continued.
-func (o *owner) resume(ctx context.Context, l *logWriter, c *Contents) error {
-	announced := o.schedule.Announced
-	if announced == 0 || !slices.ContainsFunc(c.log, func(s segment) bool { return s.To > announced }) {
-		return l.resumeFrom(ctx, c)
-	}
-	if err := l.restart(ctx, errOlderCopy); err != nil {
-		return err
-	}
-	return writeEndMarker(ctx, l.To, endMarker{span{l.checkpoint, l.checkpoint}, l.historyID})
-}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -85,18 +86,26 @@ func TestLogContinuesPastSchemaChanges(t *testing.T) {
 	require.Len(t, r.inspect().Full, 1)
 }
 
-// A schedule notices that the whole cluster has returned to an older copy, although nothing has recorded that.
-func TestScheduleRestartsAfterOlderCopy(t *testing.T) {
+// A schedule stops if the whole cluster has returned to an older copy, although nothing has recorded that. The abandoned history
+// stays restorable, and the new one goes to another location.
+func TestScheduleStopsAfterOlderCopy(t *testing.T) {
 	t.Parallel()
 	r := newFixture(t)
 	r.exec("CREATE TABLE t (id INT PRIMARY KEY)", "CREATE BACKUP SCHEDULE s TO 'location' LOG EVERY 1 HOUR RETENTION 1 DAY")
-	older := r.flushSchedule().Progress
+	r.flushSchedule()
+	startCurrent, startOlder := r.fork()
+	r = startCurrent()
 	r.exec("INSERT INTO t VALUES (1)")
 	r.flushSchedule()
-	require.NoError(t, r.client.DeleteRange(t.Context(), allRows))
-	require.NoError(t, backup.SetProgress(t.Context(), r.server.Gateway().Backups, "s", older))
+	r.stop()
+
+	r = startOlder()
 	r.exec("INSERT INTO t VALUES (2)")
-	r.flushSchedule()
-	r.check()
-	require.Len(t, r.inspect().Ranges(), 2)
+	r.awaitSchedule(func(s *backup.Schedule) bool { return strings.Contains(s.LogError, "has returned to an older state") })
+	r.exec("ALTER BACKUP SCHEDULE s TO 'new' LOG EVERY 1 SECOND")
+	r.awaitLog()
+	for location, want := range map[string]string{"location": "1", "new": "2"} {
+		r.row(fmt.Sprintf("RESTORE TABLE t AS from_%s FROM '%[1]s'", location))
+		require.Equal(t, want, r.row("SELECT SUM(id) FROM from_"+location))
+	}
 }

@@ -33,10 +33,10 @@ func (g *Gateway) openDestination(s *Schedule) (objectstore.Store, error) {
 }
 
 // claimDestination makes its location the destination of s, and reports whether it was that already. The location must be empty, or
-// have belonged to a schedule of this cluster that has been dropped.
+// have belonged to a schedule of this cluster that has been dropped. The cluster must have the end of its chain.
 func (g *Gateway) claimDestination(ctx context.Context, s *Schedule, location objectstore.Store) (had bool, err error) {
-	var c claim
-	switch err := readJSON(ctx, location, claimName, &c); {
+	c, _, err := findClaim(ctx, location, s)
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		c = claim{ClusterID: s.ClusterID, Since: s.Revision}
 		if err := requireEmpty(ctx, location); err != nil {
@@ -52,10 +52,59 @@ func (g *Gateway) claimDestination(ctx context.Context, s *Schedule, location ob
 		if err := g.requireAbandoned(ctx, location, &c, s.Name); err != nil {
 			return false, err
 		}
+		own, err := inspectOwn(ctx, location, c)
+		if err != nil {
+			return false, err
+		}
+		if err := g.newGuard(location, s.Name).check(ctx, own.Contents); err != nil {
+			return false, err
+		}
 	}
 	had, c.Schedule = c.Schedule == s.Name, s.Name
 	// An unchanged claim is written too, which tests new credentials.
-	return had, location.Put(ctx, claimName, func(w io.Writer) error { return json.NewEncoder(w).Encode(c) })
+	return had, c.write(ctx, location)
+}
+
+func (c claim) write(ctx context.Context, location objectstore.Store) error {
+	return location.Put(ctx, claimName, func(w io.Writer) error { return json.NewEncoder(w).Encode(c) })
+}
+
+// findClaim reads the claim of a location. If that has expired or is unreadable, but the location has scheduled backups of the
+// cluster of s, it returns a claim of s for them and sets lost.
+func findClaim(ctx context.Context, location objectstore.Store, s *Schedule) (c claim, lost bool, err error) {
+	failure := readJSON(ctx, location, claimName, &c)
+	if failure == nil {
+		return c, false, nil
+	}
+	c = claim{ClusterID: s.ClusterID, Schedule: s.Name}
+	own, err := inspectOwn(ctx, location, c)
+	if err != nil {
+		return claim{}, false, err
+	}
+	if len(own.Full) == 0 {
+		return claim{}, false, failure
+	}
+	c.Since = own.Full[0].TS
+	if len(own.log) > 0 {
+		c.Since = min(c.Since, own.log[0].From)
+	}
+	return c, true, nil
+}
+
+// newGuard returns the guard of the schedule with a name.
+func (g *Gateway) newGuard(location objectstore.Store, name string) *guard {
+	return &guard{
+		ledger: ledger{g.Client}, location: location, origin: g.Origin,
+		remedy: fmt.Sprintf("Give the schedule an empty location (ALTER BACKUP SCHEDULE %s TO '...'), or, in a copy that needs no "+
+			"backups, drop it", name),
+		announced: func(ctx context.Context) (uint64, error) {
+			s, err := g.findSchedule(ctx, name)
+			if err != nil || s == nil || s.Announced == 0 {
+				return latest, err
+			}
+			return s.Announced, nil
+		},
+	}
 }
 
 // requireAbandoned returns an error if c is the claim of an existing schedule other than name.
@@ -70,16 +119,14 @@ func (g *Gateway) requireAbandoned(ctx context.Context, location objectstore.Sto
 	return fmt.Errorf("%s belongs to backup schedule %s", location, other.Name)
 }
 
-// readClaim returns the claim of a location, or an error unless that is the destination of s.
-func readClaim(ctx context.Context, location objectstore.Store, s *Schedule) (c claim, err error) {
-	switch err := readJSON(ctx, location, claimName, &c); {
+// readClaim is findClaim, but returns an error unless the location is the destination of s.
+func readClaim(ctx context.Context, location objectstore.Store, s *Schedule) (c claim, lost bool, err error) {
+	switch c, lost, err = findClaim(ctx, location, s); {
 	case errors.Is(err, fs.ErrNotExist):
-		return c, fmt.Errorf("%s has no %s: share it among all gateways, or, if it was emptied, name it again with "+
+		err = fmt.Errorf("%s has no %s: share it among all gateways, or, if it was emptied, name it again with "+
 			"ALTER BACKUP SCHEDULE ... TO", location, claimName)
-	case err != nil:
-		return c, err
-	case c.ClusterID != s.ClusterID || c.Schedule != s.Name:
-		return c, fmt.Errorf("%s belongs to backup schedule %s of cluster %d", location, c.Schedule, c.ClusterID)
+	case err == nil && (c.ClusterID != s.ClusterID || c.Schedule != s.Name):
+		err = fmt.Errorf("%s belongs to backup schedule %s of cluster %d", location, c.Schedule, c.ClusterID)
 	}
-	return c, nil
+	return c, lost, err
 }

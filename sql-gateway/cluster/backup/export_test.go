@@ -22,11 +22,16 @@ func BarrierID(location objectstore.Store) string {
 
 // Newest returns the pairs of the newest restorable state in location, and its timestamp.
 func Newest(ctx context.Context, location objectstore.Store) (pairs []kvclient.Pair, ts uint64, err error) {
+	return StateAt(ctx, location, 0)
+}
+
+// StateAt is Newest for the state at a timestamp.
+func StateAt(ctx context.Context, location objectstore.Store, at uint64) (pairs []kvclient.Pair, ts uint64, err error) {
 	c, err := Inspect(ctx, location)
 	if err != nil {
 		return nil, 0, err
 	}
-	s, err := c.Source(0)
+	s, err := c.Source(at)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -65,7 +70,8 @@ func ResumeAsFormerOwner(ctx context.Context, g *Gateway, stored *Schedule) (flu
 	if err != nil {
 		return err, err
 	}
-	o.barrier, l.segmentEnd, l.checkpoint = stored.LogEnd.To, stored.LogEnd.From, stored.LogEnd.To
+	l.timeline = g.Origin.newTimeline(logKind)
+	o.barrier, l.segmentEnd, l.checkpoint = stored.LogEnd.To, stored.endMarker().start(), stored.LogEnd.To
 	if l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(g.Client), l.checkpoint); err != nil {
 		return err, err
 	}

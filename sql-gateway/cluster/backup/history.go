@@ -114,7 +114,7 @@ func (s *Source) readSegment(
 	if err != nil {
 		return segmentHead{}, err
 	}
-	head, err := readSegment(in, seg.span, visit)
+	head, err := readSegment(in, seg.link, visit)
 	if err == nil && head.ClusterID != s.ClusterID {
 		err = errors.New("segment belongs to another cluster")
 	}

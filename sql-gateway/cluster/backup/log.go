@@ -17,6 +17,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -28,6 +29,7 @@ import (
 type LogOptions struct {
 	To         objectstore.Store
 	SafePoints SafePoints
+	Origin     Origin
 	Dispatch   Dispatch // for full backups
 	ClusterID  uint64
 	Release    string
@@ -61,21 +63,25 @@ const retryInterval = 2 * time.Second
 
 // logWriter writes the changes of a cluster to a backup location. It is owned by the goroutine that runs WriteLog.
 //
-// All its state can be rebuilt from the location, so another process can continue the log. Two concurrent writers write some
-// changes twice, and a restore ignores the duplicates.
+// All its state can be rebuilt from the location, so another process can continue the log. Concurrent writers of one cluster
+// continue each other's segments. A writer stops with errOtherHistory if its cluster lacks the end of the chain.
 type logWriter struct {
 	*LogOptions
 	c   *kvclient.Client
 	api kvrpcpb.APIVersion
+	// timeline is that of this writer's links, once the cluster version allows them.
+	timeline timeline
+	guard    *guard
 	// setBarrier protects the changes after a timestamp from garbage collection, and writeFull takes a full backup. announce
-	// precedes each flush. A schedule replaces them.
+	// precedes the publication of each link. A schedule replaces them.
 	setBarrier func(ctx context.Context, ts uint64) error
-	writeFull  func(context.Context, Options) error
-	announce   func(ctx context.Context, to uint64) error
+	writeFull  func(context.Context, Options) (*Manifest, error)
+	announce   func(context.Context, position) error
 
 	raw        *RawKeys         // newest raw key copy in the location, or nil
 	tookFull   bool             // this writer took a full backup, which includes the raw keys
-	segmentEnd uint64           // end of the last segment
+	marker     endMarker        // as last read from the location or written to it
+	segmentEnd position         // end of the last segment, or the full backup that the next one continues
 	checkpoint uint64           // the log is complete up to here; nothing was committed after segmentEnd
 	visible    *catalog.Visible // tables and indexes in the schema at checkpoint
 	variables  map[string]string
@@ -84,7 +90,7 @@ type logWriter struct {
 
 // WriteLog runs a log backup: it writes the committed changes of a cluster to o.To until ctx is done. It first takes a full backup
 // if the location has none that the log can continue. After startup, it logs errors from the cluster or the location and retries,
-// unless o.Once is set.
+// unless o.Once is set or the location continues with another history.
 func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) error {
 	l, err := newLogWriter(ctx, c, &o)
 	if err != nil {
@@ -108,7 +114,7 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) error {
 				"from", formatTS(l.checkpoint), "err", err)
 			err = l.takeBaseBackup(ctx)
 		}
-		if err != nil && o.Once {
+		if err != nil && o.Once || errors.Is(err, errOtherHistory) {
 			return err
 		}
 		if err != nil && !failed {
@@ -128,7 +134,11 @@ func WriteLog(ctx context.Context, c *kvclient.Client, o LogOptions) error {
 }
 
 func newLogWriter(ctx context.Context, c *kvclient.Client, o *LogOptions) (_ *logWriter, err error) {
-	l := &logWriter{LogOptions: o, c: c, announce: func(context.Context, uint64) error { return nil }}
+	l := &logWriter{LogOptions: o, c: c, announce: func(context.Context, position) error { return nil }}
+	l.guard = &guard{
+		ledger: ledger{c}, location: o.To, origin: o.Origin, remedy: "Run scree backup log with an empty location",
+		announced: func(context.Context) (uint64, error) { return latest, nil },
+	}
 	if l.api, err = c.APIVersion(ctx); err != nil {
 		return nil, err
 	}
@@ -138,10 +148,7 @@ func newLogWriter(ctx context.Context, c *kvclient.Client, o *LogOptions) (_ *lo
 	l.setBarrier = func(ctx context.Context, ts uint64) error {
 		return o.SafePoints.SetGCBarrier(ctx, l.barrierID(), ts, o.Hold)
 	}
-	l.writeFull = func(ctx context.Context, full Options) error {
-		_, err := Write(ctx, c, full)
-		return err
-	}
+	l.writeFull = func(ctx context.Context, full Options) (*Manifest, error) { return Write(ctx, c, full) }
 	return l, nil
 }
 
@@ -162,19 +169,29 @@ func (l *logWriter) resume(ctx context.Context) error {
 	if c.scheduled {
 		return fmt.Errorf("%s is the destination of a backup schedule: choose another location", l.To)
 	}
+	if err := c.checkKey(ctx); err != nil {
+		return err
+	}
 	return l.resumeFrom(ctx, c)
 }
 
 // resumeFrom finds the checkpoint of the log in c and sets the GC barrier there. If there is no checkpoint, if it cannot be
 // restored, or if garbage collection has passed it or the history has changed since, resumeFrom takes a full backup.
 func (l *logWriter) resumeFrom(ctx context.Context, c *Contents) (err error) {
-	if whole := c.wholeCluster(); len(whole) > 0 {
+	if err := l.guard.enforce(ctx, c); err != nil {
+		return err
+	}
+	l.timeline, l.marker = l.Origin.newTimeline(logKind), c.marker
+	if end := c.end().ts; end != 0 {
+		l.segmentEnd = c.lastSegmentEnd(end)
+	}
+	if whole := c.wholeCluster(); len(whole) > 0 && len(c.unreadable) == 0 { // otherwise the newest copy may need a replacement
 		l.raw, _ = c.rawAt(&whole[len(whole)-1], latest)
 	}
 	if l.historyID, err = l.HistoryID(ctx); err != nil {
 		return err
 	}
-	if l.historyID != c.historyID && len(c.resumePoints()) > 0 {
+	if l.historyID != c.marker.historyID && len(c.resumePoints()) > 0 {
 		return l.restart(ctx, errHistoryChanged)
 	}
 	if g, ok := c.gapAfterNewestFull(); ok {
@@ -182,10 +199,17 @@ func (l *logWriter) resumeFrom(ctx context.Context, c *Contents) (err error) {
 		return l.takeBaseBackup(ctx)
 	}
 	for _, end := range c.resumePoints() {
-		l.segmentEnd, l.checkpoint = c.lastSegmentEnd(end), end
+		if end > c.end().ts { // a full backup, which a copy of the cluster may have taken
+			if has, err := l.guard.hasNewestBackup(ctx, c); err != nil {
+				return err
+			} else if !has {
+				break
+			}
+		}
 		barrierErr := l.setGCBarrier(ctx, end) // fails if the GC safe point has passed end
 		l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(l.c), end)
 		if err = errors.Join(barrierErr, err); !isGCTooEarly(err) && !errors.Is(err, errHoldPassed) {
+			l.segmentEnd, l.checkpoint = c.lastSegmentEnd(end), end
 			return err
 		}
 		l.Logger.Warn("cannot resume the log backup: the changes were released for garbage collection", "since", formatTS(end))
@@ -209,6 +233,9 @@ func (l *logWriter) setGCBarrier(ctx context.Context, ts uint64) error {
 // takeBaseBackup takes a full backup and restarts the log at its timestamp. If it fails, the checkpoint stays: a later segment
 // would otherwise claim changes that it lacks.
 func (l *logWriter) takeBaseBackup(ctx context.Context) error {
+	if _, err := l.checkEnd(ctx); err != nil {
+		return err
+	}
 	historyID, err := l.HistoryID(ctx)
 	if err != nil {
 		return err
@@ -228,20 +255,29 @@ func (l *logWriter) takeBaseBackup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := l.takeFullBackup(ctx, ts, variables); err != nil {
+	m, err := l.takeFullBackup(ctx, Manifest{TS: ts, Variables: variables, Previous: new(l.segmentEnd)})
+	if err != nil {
 		return fmt.Errorf("take the initial full backup for the log: %w", err)
 	}
-	l.segmentEnd, l.checkpoint, l.tookFull = ts, ts, true
+	l.segmentEnd, l.checkpoint, l.tookFull = position{m.Timeline, ts}, ts, true
 	l.historyID, l.variables, l.visible = historyID, variables, visible
 	return nil
 }
 
-// takeFullBackup writes a full backup at ts to a new directory. It may run concurrently with the log.
-func (l *logWriter) takeFullBackup(ctx context.Context, ts uint64, variables map[string]string) error {
+// ownDir makes the name of a directory unique to this writer, because a copy of the cluster can have the same timestamps.
+func (l *logWriter) ownDir(dir string) string {
+	if !l.c.Features().Active(feature.BackupTimelines) {
+		return dir
+	}
+	return l.timeline.inDir(dir)
+}
+
+// takeFullBackup writes a full backup at m.TS to a new directory. It may run concurrently with the log.
+func (l *logWriter) takeFullBackup(ctx context.Context, m Manifest) (*Manifest, error) {
+	m.ClusterID, m.Release = l.ClusterID, l.Release
 	return l.writeFull(ctx, Options{
-		To: objectstore.Below(l.To, fullDir(ts)), SafePoints: l.SafePoints, Keyspaces: l.Keyspaces, Dispatch: l.Dispatch,
-		Progress: l.Progress, Logger: l.Logger,
-		Manifest: Manifest{TS: ts, ClusterID: l.ClusterID, Release: l.Release, Variables: variables},
+		To: objectstore.Below(l.To, l.ownDir(fullDir(m.TS))), SafePoints: l.SafePoints, Origin: l.Origin, Keyspaces: l.Keyspaces,
+		Dispatch: l.Dispatch, Progress: l.Progress, Logger: l.Logger, Manifest: m,
 	})
 }
 
@@ -260,46 +296,61 @@ func (l *logWriter) flush(ctx context.Context) error {
 // writeChanges writes the changes committed since the checkpoint, advances that, and returns their number. If nothing changed, it
 // only updates the end marker.
 func (l *logWriter) writeChanges(ctx context.Context) (int64, error) {
-	to, err := l.c.TS(ctx)
+	if err := l.catchUp(ctx); err != nil {
+		return 0, err
+	}
+	w, err := l.newSegmentBuilder(ctx)
 	if err != nil {
 		return 0, err
 	}
-	if err := l.announce(ctx, to); err != nil {
-		return 0, err
-	}
-	if err := clock.Sleep(ctx, lag); err != nil {
-		return 0, err
-	}
-	variables, err := l.Variables(ctx)
-	if err != nil {
-		return 0, err
-	}
-	version, err := clusterVersion(ctx, l.c)
-	if err != nil {
-		return 0, err
-	}
-	w := &segmentBuilder{logWriter: l, to: to, visible: l.visible, changed: !maps.Equal(variables, l.variables)}
-	w.head = segmentHead{
-		ClusterID: l.ClusterID, ClusterVersion: version, span: span{l.segmentEnd, to}, Marked: true, Variables: variables,
-	}
-	err = l.To.Put(ctx, segmentName(w.head.span), func(out io.Writer) error {
+	next := link{w.head.span, w.head.lineage}
+	err = l.To.Put(ctx, segmentName(next), func(out io.Writer) error {
 		err := w.write(ctx, out)
-		return cmp.Or(l.checkHistory(ctx), err)
+		if err = cmp.Or(l.checkHistory(ctx), err); err != nil && !errors.Is(err, errNoPairs) {
+			return err
+		}
+		return cmp.Or(l.prepareToPublish(ctx, next), err)
 	})
 	switch {
 	case errors.Is(err, errNoPairs):
-		err = writeEndMarker(ctx, l.To, endMarker{w.head.span, l.historyID})
+		err = l.writeMarker(ctx, next)
 	case err == nil:
-		l.segmentEnd = to
+		l.segmentEnd = next.end()
 	}
 	if err != nil {
 		return 0, err
 	}
-	l.checkpoint, l.visible, l.variables = to, w.visible, variables
-	if l.segmentEnd == to {
-		err = writeEndMarker(ctx, l.To, endMarker{span{to, to}, l.historyID})
+	l.checkpoint, l.visible, l.variables = w.to, w.visible, w.head.Variables
+	if l.segmentEnd == next.end() {
+		err = l.writeMarker(ctx, linkBetween(next.end(), next.end()))
 	}
 	return w.changes, err
+}
+
+// newSegmentBuilder begins a flush of the changes up to now.
+func (l *logWriter) newSegmentBuilder(ctx context.Context) (_ *segmentBuilder, err error) {
+	w := &segmentBuilder{logWriter: l, visible: l.visible}
+	if w.to, err = l.c.TS(ctx); err != nil {
+		return nil, err
+	}
+	if err := clock.Sleep(ctx, lag); err != nil {
+		return nil, err
+	}
+	w.head = segmentHead{ClusterID: l.ClusterID, span: span{l.segmentEnd.ts, w.to}, Marked: true}
+	if w.head.Variables, err = l.Variables(ctx); err != nil {
+		return nil, err
+	}
+	if w.head.ClusterVersion, err = clusterVersion(ctx, l.c); err != nil {
+		return nil, err
+	}
+	if hasTimelines(w.head.ClusterVersion) {
+		w.head.lineage = lineage{Timeline: l.timeline, Previous: l.segmentEnd.timeline}
+		w.head.Snapshots, err = l.guard.ledger.snapshotsIn(ctx, span{l.checkpoint, w.to})
+	} else if l.segmentEnd.timeline != "" {
+		err = fmt.Errorf("the log has timelines, but the cluster has version %s", w.head.ClusterVersion)
+	}
+	w.changed = len(w.head.Snapshots) > 0 || !maps.Equal(w.head.Variables, l.variables)
+	return w, err
 }
 
 // segmentBuilder writes the segment of one flush.
@@ -308,13 +359,13 @@ type segmentBuilder struct {
 	to      uint64
 	visible *catalog.Visible
 	head    segmentHead
-	changed bool            // global variables changed: write a segment even without changed keys
+	changed bool            // the header has news: write a segment even without changed keys
 	reduced []*schema.Table // definitions from before the schema changes that removed rows or indexes
 	out     *segmentWriter
 	changes int64
 }
 
-// write writes the segment to out. It returns errNoPairs if neither keys nor global variables changed.
+// write writes the segment to out. It returns errNoPairs if neither keys nor the header changed.
 func (w *segmentBuilder) write(ctx context.Context, out io.Writer) error {
 	var schemas []uint64 // commit timestamps of schema changes
 	err := w.c.Changes(ctx, txnRanges(w.api), w.checkpoint, w.to, func(rows []*cdcpb.Event_Row) error {

@@ -3,16 +3,20 @@ package backup_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
 	_ "github.com/go-sql-driver/mysql"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -32,7 +36,18 @@ import (
 
 func TestMain(m *testing.M) {
 	zaplog.ReplaceGlobals(slog.New(slog.DiscardHandler))
+	prometheus.DefaultRegisterer = sharedRegisterer{prometheus.DefaultRegisterer}
 	os.Exit(m.Run())
+}
+
+// sharedRegisterer lets a cluster and its copy run in one process, although their placement drivers have the same metrics.
+type sharedRegisterer struct{ prometheus.Registerer }
+
+func (r sharedRegisterer) Register(c prometheus.Collector) error {
+	if err := r.Registerer.Register(c); !errors.As(err, new(prometheus.AlreadyRegisteredError)) {
+		return err
+	}
+	return nil
 }
 
 // fixture is a cluster with one gateway, and a location for its log backup.
@@ -45,6 +60,9 @@ type fixture struct {
 	db       *sql.DB
 	addr     string
 	location objectstore.Store
+	dir      string // of the cluster
+	ready    func(context.Context) error
+	stop     func()
 }
 
 // serverFiles is the secure-file-priv directory.
@@ -54,22 +72,31 @@ func (f serverFiles) Dir() string { return string(f) }
 
 func (f serverFiles) Find(string) ([]tabular.File, error) { return nil, fs.ErrNotExist }
 
-func newFixture(t *testing.T) *fixture {
+func newFixture(t *testing.T) *fixture { return startFixture(t, t.TempDir(), t.TempDir()) }
+
+// startFixture starts the cluster in dataDir. Its backups are below dir.
+func startFixture(t *testing.T, dataDir, dir string) *fixture {
 	ctx := context.Background()
-	dir := t.TempDir()
 	cluster, err := node.StartCluster(ctx, node.ClusterOptions{
-		Dir: t.TempDir(), Stores: 1, BackupLocations: backuptask.Locations{Dir: dir},
+		Dir: dataDir, Stores: 1, BackupLocations: backuptask.Locations{Dir: dir},
 	})
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
+	stopCluster := sync.OnceFunc(func() { require.NoError(t, cluster.Close()) })
+	t.Cleanup(stopCluster)
 	require.NoError(t, cluster.WaitReady(ctx))
 	g, err := sqlgateway.Start(cluster, sqlserver.Config{
 		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", Files: serverFiles(dir),
 	})
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, g.Close()) })
+	stopGateway := sync.OnceFunc(func() { require.NoError(t, g.Close()) })
+	t.Cleanup(stopGateway)
 	r := &fixture{T: t, cluster: cluster, client: g.Client, etcd: g.Config.Etcd, server: g.SQL, addr: g.SQL.Addr().String()}
-	r.db = r.connectAs("root")
+	r.db, r.dir, r.ready = r.connectAs("root"), dataDir, g.Ready
+	r.stop = func() {
+		require.NoError(t, r.db.Close())
+		stopGateway()
+		stopCluster()
+	}
 	r.location, err = objectstore.Open(filepath.Join(dir, "location"))
 	require.NoError(t, err)
 	return r
@@ -91,11 +118,15 @@ func (r *fixture) exec(statements ...string) {
 	}
 }
 
+func originOf(c *node.Cluster) backup.Origin {
+	return backup.Origin{Drivers: c.PD().Drivers, Random: rand.Uint64}
+}
+
 // flushLog runs the log backup until it has all committed changes.
 func (r *fixture) flushLog() {
 	r.Helper()
 	require.NoError(r, backup.WriteLog(context.Background(), r.client, backup.LogOptions{
-		To: r.location, SafePoints: r.cluster.PD(), ClusterID: 7,
+		To: r.location, SafePoints: r.cluster.PD(), Origin: originOf(r.cluster), ClusterID: 7,
 		Every: time.Second, Hold: time.Minute, Once: true, Logger: slog.New(slog.DiscardHandler),
 		Variables: func(context.Context) (map[string]string, error) { return nil, nil },
 		HistoryID: func(ctx context.Context) (string, error) { return coordination.HistoryID(ctx, r.etcd) },

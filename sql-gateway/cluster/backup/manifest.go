@@ -15,8 +15,9 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
-// Format is the backup format version that this release writes. It reads all versions up to this one.
-const Format = 1
+// Format is the newest backup format version. This release reads all versions up to this one. Format 2 adds timelines, and an
+// object without one is written in format 1.
+const Format = 2
 
 const (
 	manifestName = backuptask.ManifestName
@@ -33,6 +34,10 @@ type Manifest struct {
 	Release string    `json:"release"`
 	// ClusterVersion says which formats the pairs may have. Earlier releases did not record it.
 	ClusterVersion feature.Version `json:"cluster_version,omitempty"`
+	// provenance is zero in a partial backup, in a cluster without transactions, and before feature.BackupTimelines.
+	provenance
+	// Previous is set if a log starts or restarts with the backup. It is the end of the log's last segment, or zero.
+	Previous *position `json:"previous,omitempty"`
 	// Scheduled is set if a backup schedule has taken the backup, and may delete it.
 	Scheduled bool `json:"scheduled,omitempty"`
 	// Part is set if the backup contains only selected databases or tables.
@@ -105,7 +110,7 @@ func readJSON(ctx context.Context, from objectstore.Store, name string, v any) e
 
 // write stores the manifest atomically.
 func (m *Manifest) write(ctx context.Context, to objectstore.Store) error {
-	m.Format, m.Time = Format, tso.Time(m.TS).UTC()
+	m.Format, m.Time = formatOf(m.Timeline), tso.Time(m.TS).UTC()
 	text, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
 		return err

@@ -30,8 +30,8 @@ func TestReadValidatesManifest(t *testing.T) {
 	file := filepath.Join(dir, manifestName)
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
-	later := bytes.Replace(text, []byte(`"format": 1`), []byte(`"format": 2`), 1)
+	later := bytes.Replace(text, []byte(`"format": 1`), []byte(`"format": 3`), 1)
 	require.NoError(t, os.WriteFile(file, later, 0o600))
 	_, err = Read(t.Context(), location)
-	require.ErrorContains(t, err, "has format 2; this release reads formats up to 1")
+	require.ErrorContains(t, err, "has format 3; this release reads formats up to 2")
 }

@@ -132,7 +132,7 @@ func (o *clusterRestore) beginOnline(ctx context.Context, s *Source) error {
 	if err != nil {
 		return err
 	}
-	o.marker = &coordination.Restore{ClusterID: s.ClusterID, Backup: s.At, TS: now}
+	o.marker = &coordination.Restore{ClusterID: s.ClusterID, Backup: s.At, Position: s.identity(), TS: now}
 	return catalog.BeginOnlineRestore(ctx, catalog.FromClient(o.c), o.marker)
 }
 

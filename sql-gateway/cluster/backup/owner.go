@@ -21,10 +21,12 @@ import (
 //
 // A former owner may resume after a stall, and write to the location beside its successor. That does no harm:
 //
-//   - Its segments and full backups are correct, and have their own names. A restore ignores duplicate versions.
+//   - Its segments and full backups are correct, and have their own names. A restore follows one chain.
 //   - It may replace the end marker with an older one, so a successor resumes from Progress.LogEnd.
 //   - It moves the GC barrier only after a fenced write of the record (update), so only to where its successor could resume too.
 //   - It deletes only what had expired before a fenced write, so under the retention that was then in force.
+//
+// The owner in a copy of the cluster has a lease of its own. The guard stops it before it writes or deletes anything.
 //
 // No GC barrier outlives its timestamp by more than Schedule.Hold, however often the schedule is retried.
 type owner struct {
@@ -36,6 +38,7 @@ type owner struct {
 
 	// These are set before the two goroutines start.
 	location objectstore.Store
+	guard    *guard
 	claim    claim
 	resumed  uint64 // timestamp from which this owner writes the log
 
@@ -112,19 +115,20 @@ func (o *owner) open(ctx context.Context) (l *logWriter, err error) {
 	if o.location, err = o.g.openDestination(o.schedule); err != nil {
 		return nil, err
 	}
-	if o.claim, err = readClaim(ctx, o.location, o.schedule); err != nil {
+	if o.claim, _, err = readClaim(ctx, o.location, o.schedule); err != nil {
 		return nil, err
 	}
+	o.guard = o.g.newGuard(o.location, o.schedule.Name)
 	l, err = newLogWriter(ctx, o.g.Client, &LogOptions{
 		To: o.location, SafePoints: o.g.SafePoints, Dispatch: o.g.dispatch(o.location), ClusterID: o.g.ClusterID,
-		Release: o.g.Release, Keyspaces: o.g.Keyspaces, Logger: o.log,
+		Release: o.g.Release, Origin: o.g.Origin, Keyspaces: o.g.Keyspaces, Logger: o.log,
 		Variables: func(ctx context.Context) (map[string]string, error) { return coordination.Variables(ctx, o.g.Etcd) },
 		HistoryID: func(ctx context.Context) (string, error) { return coordination.HistoryID(ctx, o.g.Etcd) },
 	})
 	if err != nil {
 		return nil, err
 	}
-	l.setBarrier, l.writeFull, l.announce = o.setBarrier, o.writeFull, o.announce
+	l.guard, l.setBarrier, l.writeFull, l.announce = o.guard, o.setBarrier, o.writeFull, o.announce
 	return l, nil
 }
 
@@ -133,15 +137,14 @@ func (o *owner) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	own, err := inspectOwn(ctx, o.location, o.claim)
+	own, expired, err := o.inspect(ctx)
 	if err != nil {
 		return err
 	}
-	if end := o.schedule.LogEnd; end.To != 0 {
-		own.addEndMarker(end)
-	}
-	if err := o.resume(ctx, l, own.Contents); err != nil {
-		return err
+	// A full location needs the deletions before it accepts a write. maintain repeats and reports those that fail.
+	failure := o.makeRoom(ctx, own, expired)
+	if err := l.resumeFrom(ctx, own.Contents); err != nil {
+		return errors.Join(err, failure)
 	}
 	o.resumed = l.checkpoint
 	g, ctx := errgroup.WithContext(ctx)
@@ -201,16 +204,27 @@ func (o *owner) moveBarrier(ctx context.Context, ts uint64, ttl time.Duration) e
 }
 
 // writeFull implements logWriter.writeFull.
-func (o *owner) writeFull(ctx context.Context, options Options) error {
+func (o *owner) writeFull(ctx context.Context, options Options) (m *Manifest, err error) {
 	options.Manifest.Scheduled = true
 	if limit := o.schedule.RateLimit; limit > 0 {
 		options.To = objectstore.Limited(options.To, limit)
 	}
 	defer o.background(&options)()
-	return o.withinHold(ctx, options.Manifest.TS, func(ctx context.Context) error {
-		_, err := Write(ctx, o.g.Client, options)
+	err = o.withinHold(ctx, options.Manifest.TS, func(ctx context.Context) (err error) {
+		m, err = Write(ctx, o.g.Client, options)
 		return err
 	})
+	return m, err
+}
+
+// announce implements logWriter.announce. It fences a former owner.
+func (o *owner) announce(ctx context.Context, end position) error {
+	_, err := o.update(ctx, func(p *Progress) {
+		if end.timeline == "" {
+			p.Announced = max(p.Announced, end.ts)
+		}
+	})
+	return err
 }
 
 // flushAttempts is the number of failed flushes in a row after which the owner resigns: another gateway may do better.
@@ -227,7 +241,8 @@ func (o *owner) writeLog(ctx context.Context, l *logWriter) error {
 				return errors.Join(err, failure)
 			}
 			return errors.Join(err, o.flush(ctx, l))
-		case endsTerm(ctx, err), isGCTooEarly(err), errors.Is(err, errHoldPassed), failures+1 == flushAttempts:
+		case endsTerm(ctx, err), isGCTooEarly(err), errors.Is(err, errHoldPassed), errors.Is(err, errOtherHistory),
+			failures+1 == flushAttempts:
 			return err
 		default:
 			o.report(ctx, err, func(p *Progress) *string { return &p.LogError })
@@ -244,16 +259,20 @@ func (o *owner) writeLog(ctx context.Context, l *logWriter) error {
 // flush writes the changes since the checkpoint, records that, and then advances the GC barrier.
 func (o *owner) flush(ctx context.Context, l *logWriter) error {
 	err := o.withinHold(ctx, o.barrier, func(ctx context.Context) error {
-		if _, err := readClaim(ctx, o.location, o.schedule); err != nil {
+		claimed, lost, err := readClaim(ctx, o.location, o.schedule)
+		if err != nil {
 			return err
 		}
-		_, err := l.writeChanges(ctx)
-		return err
+		if _, err := l.writeChanges(ctx); err != nil || !lost {
+			return err
+		}
+		return claimed.write(ctx, o.location) // the flush has shown that the location is still this owner's
 	})
 	if err != nil {
 		return err
 	}
-	if _, err := o.update(ctx, func(p *Progress) { p.LogEnd, p.LogError = span{l.segmentEnd, l.checkpoint}, "" }); err != nil {
+	_, err = o.update(ctx, func(p *Progress) { p.LogEnd, p.LogLineage, p.LogError = l.marker.span, l.marker.lineage, "" })
+	if err != nil {
 		return err
 	}
 	left, err := o.holdLeft(ctx, l.checkpoint)
@@ -281,7 +300,7 @@ func (o *owner) takeFullBackups(ctx context.Context, l *logWriter) error {
 		switch {
 		case err == nil:
 			pause = fullPauseMin
-		case endsTerm(ctx, err), errors.Is(err, errLogBroken):
+		case endsTerm(ctx, err), errors.Is(err, errLogBroken), errors.Is(err, errOtherHistory):
 			return err
 		default:
 			o.report(ctx, err, func(p *Progress) *string { return &p.FullError })
@@ -295,13 +314,21 @@ func (o *owner) takeFullBackups(ctx context.Context, l *logWriter) error {
 
 // maintain deletes what has expired, and takes a full backup if one is due. It returns the time until its next call.
 func (o *owner) maintain(ctx context.Context, l *logWriter) (wait time.Duration, err error) {
-	stored, expired, err := o.inspect(ctx)
+	own, expired, err := o.inspect(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if _, broken := own.gapAfterNewestFull(); broken || len(own.wholeCluster()) == 0 {
+		return 0, errLogBroken
+	}
+	own.logDamage(o.log)
+	stored, err := o.update(ctx, func(p *Progress) { p.Earliest, p.LastFull = own.earliest(o.resumed), own.lastFull() })
 	if err != nil {
 		return 0, err
 	}
 	if taken := o.taken; taken > stored.LastFull {
 		o.taken = 0
-		return 0, fmt.Errorf("%s does not list all files that were written to it", objectstore.Below(o.location, fullDir(taken)))
+		return 0, fmt.Errorf("%s does not list all files of the full backup of %s", o.location, formatTS(taken))
 	}
 	failure := deleteExpired(ctx, o.location, expired) // a location that forbids deletions still gets its backups
 	now, err := o.g.Client.TS(ctx)
@@ -325,33 +352,44 @@ func (o *owner) takeFullBackup(ctx context.Context, l *logWriter, ts uint64) err
 	if err != nil {
 		return err
 	}
-	if err := l.takeFullBackup(ctx, ts, variables); err != nil {
+	if _, err := l.takeFullBackup(ctx, Manifest{TS: ts, Variables: variables}); err != nil {
 		return fmt.Errorf("take a full backup: %w", err)
 	}
 	o.taken = ts
 	return nil
 }
 
-// inspect records what can be restored from the location once the objects that it returns are deleted.
-func (o *owner) inspect(ctx context.Context) (stored *Schedule, expired []string, err error) {
+// inspect returns the expired objects, and what the location has without them. It fails with errOtherHistory unless the cluster has
+// the end of the chain.
+func (o *owner) inspect(ctx context.Context) (own *ownContents, expired []string, err error) {
 	now, err := o.g.Client.TS(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	if _, err := readClaim(ctx, o.location, o.schedule); err != nil {
+	if _, _, err := readClaim(ctx, o.location, o.schedule); err != nil {
 		return nil, nil, err
 	}
-	own, err := inspectOwn(ctx, o.location, o.claim)
+	stored, err := o.update(ctx, func(*Progress) {})
 	if err != nil {
 		return nil, nil, err
 	}
-	if _, broken := own.gapAfterNewestFull(); broken || len(own.Full) == 0 {
-		return nil, nil, errLogBroken
+	if own, err = inspectOwn(ctx, o.location, o.claim, stored.endMarker()); err != nil {
+		return nil, nil, err
 	}
-	for _, dir := range own.damaged {
-		o.log.Error("files of a scheduled full backup are missing", "backup", objectstore.Below(o.location, dir).String())
+	if err := o.guard.enforce(ctx, own.Contents); err != nil {
+		return nil, nil, err
 	}
-	expired = own.expire(tso.Sub(now, o.schedule.Retention))
-	stored, err = o.update(ctx, func(p *Progress) { p.Earliest, p.LastFull = own.earliest(o.resumed), own.Full[len(own.Full)-1].TS })
-	return stored, expired, err
+	return own, own.expire(tso.Sub(now, o.schedule.Retention)), nil
+}
+
+// makeRoom deletes the results of inspect before the log has resumed. It first records that their times are no longer
+// restorable.
+func (o *owner) makeRoom(ctx context.Context, own *ownContents, expired []string) error {
+	if len(expired) == 0 {
+		return nil
+	}
+	if _, err := o.update(ctx, func(p *Progress) { p.Earliest = max(p.Earliest, own.Full[0].TS) }); err != nil {
+		return err
+	}
+	return deleteExpired(ctx, o.location, expired)
 }

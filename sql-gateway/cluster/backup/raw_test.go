@@ -76,7 +76,7 @@ func (b *kvCluster) backUp(to objectstore.Store) *backup.Manifest {
 
 func (b *kvCluster) tryBackUp(ctx context.Context, to objectstore.Store) (*backup.Manifest, error) {
 	return backup.Write(ctx, b.client, backup.Options{
-		To: to, SafePoints: b.PD(), Keyspaces: b.PD().Keyspaces, Logger: slog.New(slog.DiscardHandler),
+		To: to, SafePoints: b.PD(), Origin: originOf(b.Cluster), Keyspaces: b.PD().Keyspaces, Logger: slog.New(slog.DiscardHandler),
 		Manifest: backup.Manifest{ClusterID: 7}, Dispatch: b.dispatch,
 	})
 }
@@ -85,7 +85,7 @@ func (b *kvCluster) tryBackUp(ctx context.Context, to objectstore.Store) (*backu
 func (b *kvCluster) flushLog(to objectstore.Store) {
 	b.Helper()
 	require.NoError(b, backup.WriteLog(b.Context(), b.client, backup.LogOptions{
-		To: to, SafePoints: b.PD(), Keyspaces: b.PD().Keyspaces, ClusterID: 7,
+		To: to, SafePoints: b.PD(), Origin: originOf(b.Cluster), Keyspaces: b.PD().Keyspaces, ClusterID: 7,
 		Every: time.Second, Hold: time.Minute, Once: true, Logger: slog.New(slog.DiscardHandler),
 		Variables: func(context.Context) (map[string]string, error) { return nil, nil },
 		HistoryID: func(context.Context) (string, error) { return "", nil },

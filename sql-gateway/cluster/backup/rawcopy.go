@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"slices"
+	"strconv"
+	"strings"
 
-	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -22,7 +24,20 @@ type rawCopy struct {
 	Format    int    `json:"format"`
 	ClusterID uint64 `json:"cluster_id"`
 	TS        uint64 `json:"timestamp"`
+	provenance
 	RawKeys
+}
+
+// rawCopyDir returns the directory of the raw key copy with a timestamp.
+func rawCopyDir(ts uint64) string {
+	return utc(ts).Format(logDir+"2006-01-02/150405") + fmt.Sprintf("_%d_raw/", ts)
+}
+
+// mayBeRawCopyIn reports whether dir is, or may be, the directory of a raw key copy with a timestamp in s.
+func mayBeRawCopyIn(dir string, s span) bool {
+	_, number, _ := strings.Cut(strings.TrimSuffix(path.Base(withoutTimeline(dir)), "_raw"), "_")
+	ts, err := strconv.ParseUint(number, 10, 64)
+	return err != nil || s.From < ts && ts <= s.To
 }
 
 func readRawCopy(ctx context.Context, location objectstore.Store, name string) (*rawCopy, error) {
@@ -94,7 +109,7 @@ func (l *logWriter) copyRawKeys(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	dir := tso.Time(l.checkpoint).UTC().Format(logDir+"2006-01-02/150405") + fmt.Sprintf("_%d_raw/", l.checkpoint)
+	dir := l.ownDir(rawCopyDir(l.checkpoint))
 	w := &rawCopier{c: l.c, to: l.To, dir: dir, api: l.api, last: make(map[rawRange]RawFile), progress: l.Progress}
 	if l.raw != nil && l.raw.API == raw.API {
 		for _, f := range l.raw.Files {
@@ -116,6 +131,16 @@ func (l *logWriter) copyRawKeys(ctx context.Context) (err error) {
 	if err != nil || w.written.Load() == 0 && l.raw != nil && len(raw.Files) == len(l.raw.Files) {
 		return err
 	}
-	copied := rawCopy{Format: Format, ClusterID: l.ClusterID, TS: l.checkpoint, RawKeys: *raw}
+	copied := rawCopy{ClusterID: l.ClusterID, TS: l.checkpoint, RawKeys: *raw}
+	if l.marker.Timeline != "" {
+		copied.Timeline = l.Origin.newTimeline(snapshotKind)
+		if copied.Recorded, err = l.guard.ledger.record(ctx, position{copied.Timeline, copied.TS}); err != nil {
+			return err
+		}
+		if err := l.flush(ctx); err != nil { // its segment confirms the copy
+			return err
+		}
+	}
+	copied.Format = formatOf(copied.Timeline)
 	return l.To.Put(ctx, dir+rawManifestName, func(out io.Writer) error { return json.NewEncoder(out).Encode(copied) })
 }

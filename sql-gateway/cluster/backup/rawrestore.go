@@ -141,7 +141,7 @@ func (r *rawRestore) addProgress(pairs, bytes int) {
 func (r *rawRestore) result() *Restored {
 	return &Restored{
 		Time: r.s.Time(), Pairs: r.totals.pairs.Load(), Bytes: r.totals.bytes.Load(),
-		RawPairs: r.pairs.Load(), RawTime: tso.Time(r.s.rawTS).UTC(),
+		RawPairs: r.pairs.Load(), RawTime: tso.Time(r.s.rawTS).UTC(), Warnings: r.s.Warnings,
 	}
 }
 

@@ -43,6 +43,8 @@ type Restored struct {
 	RawTime  time.Time
 	// AnnounceErr is why large tables could not be announced to the stores. They get their columnar replicas from scans then.
 	AnnounceErr error
+	// Warnings is as in Source.
+	Warnings []string
 }
 
 // Restore restores a backup into an empty cluster. After an error, repeating the call resumes the restore. Until it has succeeded,
@@ -84,6 +86,9 @@ func restore(
 	s, err := contents.Source(o.At)
 	if err != nil {
 		return nil, err
+	}
+	if known != nil && !contents.hasHistoryOf(known) {
+		return nil, errOtherRestore
 	}
 	raw, err := newRawRestore(ctx, c, s, o)
 	if err != nil {
@@ -212,17 +217,25 @@ func beginRestore(
 	if _, err := catalog.CloseSchema(ctx, store, nil); err != nil {
 		return nil, false, err
 	}
-	marker := &coordination.Restore{ClusterID: s.ClusterID, Backup: s.At, Closes: true}
+	marker := &coordination.Restore{ClusterID: s.ClusterID, Backup: s.At, Position: s.identity(), Closes: true}
 	if marker.TS, err = c.TS(ctx); err != nil {
 		return nil, false, err
 	}
 	return marker, false, coordination.BeginRestore(ctx, etcd, *marker)
 }
 
+var errOtherRestore = errors.New("the restore of another backup is unfinished: finish it, or start with new data directories")
+
+// hasHistoryOf reports whether c has the history with which an interrupted restore has begun, as far as its marker records that.
+func (c *Contents) hasHistoryOf(known *coordination.Restore) bool {
+	p, recorded := parsePosition(known.Position)
+	return !recorded || c.hasPosition(p)
+}
+
 // checkSameRestore returns an error unless the interrupted restore with the marker known is one of s.
 func checkSameRestore(known *coordination.Restore, s *Source) error {
 	if known.ClusterID != s.ClusterID || known.Backup != s.At {
-		return errors.New("the restore of another backup is unfinished: finish it, or start with new data directories")
+		return errOtherRestore
 	}
 	return nil
 }

@@ -58,13 +58,14 @@ func TestRetentionKeepsRestorableTimesAndForeignObjects(t *testing.T) {
 	}
 	for n := 10; n < 50; n += 5 {
 		if n != 25 { // the log was restarted at minute 30
-			l.put(segmentName(span{minute(n), minute(n + 5)}))
+			l.put(segmentName(link{span: span{minute(n), minute(n + 5)}}))
 		}
 	}
 	l.put(fullDir(minute(12))+"000002"+fileSuffix, claimName) // of an owner that was killed
 	unfinished := l.put(fullDir(minute(45)) + "000001" + fileSuffix)
 	foreign := slices.Concat(
-		l.put("notes.txt", "log/2026-12-22/notes.txt", fullDir(minute(10))+"notes.txt", segmentName(span{minute(1), minute(2)})),
+		l.put("notes.txt", "log/2026-12-22/notes.txt", fullDir(minute(10))+"notes.txt",
+			segmentName(link{span: span{minute(1), minute(2)}})),
 		l.putFull("monday/", Manifest{TS: minute(11), ClusterID: 7}),
 		l.putFull(fullDir(minute(13)), Manifest{TS: minute(13), ClusterID: 7}),
 		l.putFull(fullDir(minute(14)), Manifest{TS: minute(14), ClusterID: 8, Scheduled: true}),
@@ -91,7 +92,7 @@ func TestRetentionKeepsRestorableTimesAndForeignObjects(t *testing.T) {
 	}
 	require.ElementsMatch(t, slices.Concat(foreign, unfinished, []string{
 		claimName, fullDir(minute(42)) + manifestName, fullDir(minute(42)) + "000001" + fileSuffix,
-		segmentName(span{minute(40), minute(45)}), segmentName(span{minute(45), minute(50)}),
+		segmentName(link{span: span{minute(40), minute(45)}}), segmentName(link{span: span{minute(45), minute(50)}}),
 	}), l.names())
 }
 
@@ -101,7 +102,7 @@ func TestRetentionDoesNotRelyOnDamagedBackup(t *testing.T) {
 	require.NoError(t, err)
 	l := stubLocation{t, store}
 	l.putScheduled(10)
-	l.put(segmentName(span{minute(10), minute(15)}), segmentName(span{minute(15), minute(30)}))
+	l.put(segmentName(link{span: span{minute(10), minute(15)}}), segmentName(link{span: span{minute(15), minute(30)}}))
 	lost := l.putScheduled(20)[0]
 	require.NoError(t, store.Delete(t.Context(), lost))
 	own, err := inspectOwn(t.Context(), store, claim{ClusterID: 7})
@@ -144,7 +145,7 @@ func TestEarliestRestorableTime(t *testing.T) {
 	for _, n := range []int{10, 20, 30} {
 		l.putScheduled(n)
 	}
-	l.put(segmentName(span{minute(10), minute(15)}), segmentName(span{minute(20), minute(25)}))
+	l.put(segmentName(link{span: span{minute(10), minute(15)}}), segmentName(link{span: span{minute(20), minute(25)}}))
 	own, err := inspectOwn(t.Context(), store, claim{ClusterID: 7})
 	require.NoError(t, err)
 	require.Equal(t, minute(20), own.earliest(minute(20)))

@@ -49,8 +49,10 @@ type Schedule struct {
 type Progress struct {
 	// LogEnd is the end marker of the last flush. Unlike that in the location, a former owner cannot replace it with an older one.
 	LogEnd span `json:"log_end"`
-	// Announced is the end of the last flush that has begun. It is stored before that flush writes, so the log never ends after it,
-	// unless the cluster has returned to an older copy of its directories.
+	// LogLineage completes LogEnd.
+	LogLineage lineage `json:"log_lineage,omitzero"`
+	// Announced is the end of the last flush in format 1, and stands in for the ledger there. It is stored before that flush writes,
+	// so a later link of that format is of another history.
 	Announced uint64 `json:"announced,omitempty"`
 	// Earliest is the timestamp from which every one up to the end of the log can be restored.
 	Earliest uint64 `json:"earliest,omitempty"`
@@ -60,6 +62,8 @@ type Progress struct {
 	LogError  string `json:"log_error,omitempty"`
 	FullError string `json:"full_error,omitempty"`
 }
+
+func (p *Progress) endMarker() link { return link{p.LogEnd, p.LogLineage} }
 
 // Latest returns the end of the time since Earliest that can be restored, or zero.
 func (p *Progress) Latest() uint64 { return max(p.LogEnd.To, p.Earliest) }

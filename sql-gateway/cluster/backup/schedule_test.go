@@ -261,7 +261,7 @@ func TestFormerOwnerDoesNoHarm(t *testing.T) {
 	t.Parallel()
 	r := newFixture(t)
 	r.exec("CREATE TABLE t (id INT)", "CREATE BACKUP SCHEDULE s TO 'location' RETENTION 1 DAY FULL EVERY 1 SECOND")
-	r.awaitSchedule(func(s *backup.Schedule) bool { return s.LastFull > s.Earliest })
+	r.awaitSchedule(func(s *backup.Schedule) bool { return s.LastFull > s.Earliest && s.LogEnd.To != 0 })
 	r.exec("ALTER BACKUP SCHEDULE s FULL EVERY 1 DAY")
 	former := r.flushSchedule()
 	former.Retention = time.Millisecond

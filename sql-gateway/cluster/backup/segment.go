@@ -3,6 +3,7 @@ package backup
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
 // A log segment contains the versions committed in a span. They are unordered and may include duplicates. The layout is:
@@ -28,9 +30,6 @@ import (
 //
 // The whole segment is one zstd frame with a checksum.
 
-// segmentFormat is the version of this layout.
-const segmentFormat = 1
-
 // span is the timestamp range (From, To].
 type span struct {
 	From uint64 `json:"from"`
@@ -41,6 +40,9 @@ type segmentHead struct {
 	Format    int    `json:"format"`
 	ClusterID uint64 `json:"cluster_id"`
 	span
+	lineage
+	// Snapshots lists the full backups and raw key copies that the cluster has recorded in the span. They have the segment's history.
+	Snapshots []timeline `json:"snapshots,omitempty"`
 	// ClusterVersion is as in Manifest.
 	ClusterVersion feature.Version `json:"cluster_version,omitempty"`
 	// Marked is set if the writer keeps an end marker after every segment, which earlier releases do not.
@@ -61,7 +63,7 @@ func newSegmentWriter(out io.Writer, head segmentHead) (*segmentWriter, error) {
 	if err != nil {
 		return nil, err
 	}
-	head.Format = segmentFormat
+	head.Format = formatOf(head.Timeline)
 	text, err := json.Marshal(head)
 	if err != nil {
 		return nil, err
@@ -106,8 +108,9 @@ type segmentReader struct {
 // headMax is the maximum size of a segment header.
 const headMax = 16 << 20
 
-// readSegment calls visit for each version in a segment, which must cover the span want. visit must not retain the slices.
-func readSegment(from io.Reader, want span, visit func(key []byte, ts uint64, val []byte) error) (head segmentHead, err error) {
+// readSegment calls visit for each version in a segment, which must be the link want. visit must not retain the slices. If
+// it is nil, readSegment reads only the header.
+func readSegment(from io.Reader, want link, visit func(key []byte, ts uint64, val []byte) error) (head segmentHead, err error) {
 	z, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(backuptask.WindowMax))
 	if err != nil {
 		return head, err
@@ -117,8 +120,14 @@ func readSegment(from io.Reader, want span, visit func(key []byte, ts uint64, va
 	if head, err = r.head(); err != nil {
 		return head, err
 	}
-	if head.span != want {
+	if head.span != want.span {
 		return head, fmt.Errorf("%w: segment covers the unexpected timestamps %d to %d", backuptask.ErrDamaged, head.From, head.To)
+	}
+	if head.lineage != want.lineage {
+		return head, fmt.Errorf("%w: segment has the unexpected timeline %s", backuptask.ErrDamaged, head.Timeline.inName())
+	}
+	if visit == nil {
+		return head, nil
 	}
 	for n := uint64(0); ; n++ {
 		key, ts, val, err := r.version(head.span)
@@ -132,6 +141,15 @@ func readSegment(from io.Reader, want span, visit func(key []byte, ts uint64, va
 			return head, err
 		}
 	}
+}
+
+func readSegmentHead(ctx context.Context, location objectstore.Store, s segment) (segmentHead, error) {
+	in, err := location.Get(ctx, s.name)
+	if err != nil {
+		return segmentHead{}, err
+	}
+	head, err := readSegment(in, s.link, nil)
+	return head, errors.Join(err, in.Close())
 }
 
 func (r *segmentReader) head() (head segmentHead, err error) {
@@ -149,8 +167,8 @@ func (r *segmentReader) head() (head segmentHead, err error) {
 	if err := json.Unmarshal(text, &head); err != nil {
 		return head, fmt.Errorf("%w: %w", backuptask.ErrDamaged, err)
 	}
-	if head.Format < 1 || head.Format > segmentFormat {
-		return head, fmt.Errorf("segment has format %d; this release reads formats up to %d", head.Format, segmentFormat)
+	if head.Format < 1 || head.Format > Format {
+		return head, fmt.Errorf("segment has format %d; this release reads formats up to %d", head.Format, Format)
 	}
 	return head, nil
 }

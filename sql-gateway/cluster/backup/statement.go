@@ -33,6 +33,7 @@ type Gateway struct {
 	Keyspaces func(ctx context.Context) (map[string]uint32, error)
 	ClusterID uint64
 	Release   string
+	Origin    Origin
 	// Stores lets the stores do the work. If it is nil, the gateway does it.
 	Stores *backuptask.Cluster
 	Files  serverfiles.Access
@@ -58,7 +59,7 @@ func (s *Statement) BackUp(
 		return nil, err
 	}
 	return Write(ctx, g.Client, Options{
-		To: s.Location, SafePoints: g.SafePoints, Keyspaces: g.Keyspaces, Logger: g.Log,
+		To: s.Location, SafePoints: g.SafePoints, Origin: g.Origin, Keyspaces: g.Keyspaces, Logger: g.Log,
 		Names: names, Control: control, Dispatch: g.dispatch(s.Location),
 		Manifest: Manifest{TS: s.At, ClusterID: g.ClusterID, Release: g.Release, Variables: variables},
 	})

@@ -77,6 +77,9 @@ func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*R
 	if err != nil {
 		return nil, err
 	}
+	for _, text := range s.Warnings {
+		o.Warn(schema.Warning{Code: mysql.ErrUnknown, Message: text})
+	}
 	source, err := s.replayInto(ctx, c, o.Spill)
 	if err != nil {
 		return nil, err

@@ -17,9 +17,16 @@ import (
 )
 
 // Verify reads every file in the backup location and returns all problems: damaged or missing files, gaps in the log,
-// unfinished backups, and a log that does not belong to the backup before it.
+// unfinished backups, a log that does not belong to the backup before it, and a log that a copy has taken over. Of the log, it
+// reads only the chain.
 func (c *Contents) Verify(ctx context.Context, progress func(pairs, bytes int64)) error {
 	v := &verification{location: c.location, progress: progress, heads: make(map[string]segmentHead)}
+	v.add(errors.Join(c.unreadableErrors(), c.checkDisplaced()))
+	for _, f := range c.Full {
+		if f.standing == offChain && !f.Scheduled { // a schedule deletes those of a copy when they expire
+			v.add(c.unusedError(&f))
+		}
+	}
 	for _, dir := range c.unfinished {
 		if _, inFull := parseFullDir(dir); !c.scheduled || !inFull { // a schedule finishes or deletes its own
 			v.add(fmt.Errorf("%s is incomplete: the backup was not finished", objectstore.Below(c.location, dir)))
@@ -51,6 +58,11 @@ func (c *Contents) Verify(ctx context.Context, progress func(pairs, bytes int64)
 	}
 	err := errors.Join(g.Wait(), c.withoutExpired(ctx, v.missing))
 	return errors.Join(err, context.Cause(ctx), errors.Join(v.errs...), c.checkClusters(v.heads), c.checkEndMarker(v.heads))
+}
+
+// Warnings describes the traces of other writers, which do not affect what can be restored.
+func (c *Contents) Warnings() []string {
+	return append(c.branchWarnings(latest), c.unusedWarnings(span{0, latest})...)
 }
 
 // missingFile is the error for a file that does not exist. The file expires once a schedule's oldest backup is later than ts.
@@ -183,7 +195,7 @@ func (v *verification) checkSegment(ctx context.Context, seg segment) error {
 		return err
 	}
 	var pairs, bytes int64
-	head, err := readSegment(in, seg.span, func(key []byte, _ uint64, val []byte) error {
+	head, err := readSegment(in, seg.link, func(key []byte, _ uint64, val []byte) error {
 		pairs, bytes = pairs+1, bytes+int64(len(key)+len(val))
 		return nil
 	})

@@ -34,6 +34,7 @@ const barrierTTL = 10 * time.Minute
 type Options struct {
 	To         objectstore.Store // must be empty
 	SafePoints SafePoints
+	Origin     Origin
 	Dispatch   Dispatch
 	// Keyspaces returns the IDs of all keyspaces by name. It is nil if there are none.
 	Keyspaces func(ctx context.Context) (map[string]uint32, error)
@@ -93,8 +94,31 @@ func Write(ctx context.Context, c *kvclient.Client, o Options) (_ *Manifest, err
 	if m.ClusterVersion, err = clusterVersion(ctx, c); err != nil {
 		return nil, err
 	}
+	if err := b.record(ctx); err != nil {
+		return nil, err
+	}
 	return m, m.write(ctx, o.To)
 }
+
+// record gives a backup that a log could continue its timeline. A cluster that accepts no writes can still be backed up, except as
+// the base of a log.
+func (b *copier) record(ctx context.Context) (err error) {
+	m := &b.o.Manifest
+	if m.Part || b.api == kvrpcpb.APIVersion_V1TTL || !hasTimelines(m.ClusterVersion) {
+		m.Previous = nil
+		return nil
+	}
+	m.provenance, err = ledger{b.c}.recordBackup(ctx, position{b.o.Origin.newTimeline(snapshotKind), m.TS})
+	if err == nil || m.Previous != nil || ctx.Err() != nil {
+		return err
+	}
+	b.o.Logger.Warn("the backup can be restored only by itself, without a log", "err", err)
+	return nil
+}
+
+// hasTimelines reports whether a cluster writes format 2. Callers pass the result of clusterVersion, because a lagging feature gate
+// would let a link of format 1 follow one of format 2.
+func hasTimelines(v feature.Version) bool { return v >= feature.BackupTimelines.Version() }
 
 // clusterVersion returns a cluster version that covers the formats of everything that has been committed.
 func clusterVersion(ctx context.Context, c *kvclient.Client) (feature.Version, error) {

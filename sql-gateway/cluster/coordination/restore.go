@@ -18,6 +18,8 @@ type Restore struct {
 	ClusterID uint64 `json:"cluster_id"` // the cluster that was backed up
 	Backup    uint64 `json:"backup"`     // the backup's timestamp
 	TS        uint64 `json:"ts"`         // the timestamp at which the data is written
+	// Position identifies the history of the backup, since copies of a cluster share its ID. It is empty without timelines.
+	Position string `json:"position,omitempty"`
 	// Closes is set if the restore closes the schema (catalog.CloseSchema) before it writes any data. Releases up to commit bcf81b7
 	// do not.
 	Closes bool `json:"closes,omitempty"`

@@ -17,10 +17,11 @@ func BackupRanges() []kvclient.KeyRange {
 }
 
 // notBackedUp returns the meta keys that must not reach a restored cluster: the gateways' leases and metadata locks, the binary
-// log, the backup schedules and the marker of a restore.
+// log, the backup schedules and timelines, and the marker of a restore.
 func notBackedUp() []kvclient.KeyRange {
 	return []kvclient.KeyRange{
-		keysOf(memberPrefix), keysOf(exclusionPrefix), changes.Keys(), keysOf(BackupSchedulePrefix), singleKey(restoreKey),
+		keysOf(memberPrefix), keysOf(exclusionPrefix), changes.Keys(), keysOf(BackupSchedulePrefix), keysOf(BackupTimelinePrefix),
+		singleKey(restoreKey),
 	}
 }
 

@@ -66,6 +66,8 @@ const (
 	channelPrefix = "m_wc"
 	// BackupSchedulePrefix begins the keys of the backup schedules, which belong to package backup.
 	BackupSchedulePrefix = "m_rb"
+	// BackupTimelinePrefix begins the keys of the timelines that this cluster has written, which also belong to package backup.
+	BackupTimelinePrefix = "m_rt"
 )
 
 // kind is a kind of records.
@@ -95,6 +97,7 @@ var kinds = []kind{
 	{string(lastFlashbackKey), single, false},   // lastFlashback as JSON
 	{string(restoreKey), single, false},         // marker of an online restore: coordination.Restore as JSON
 	{BackupSchedulePrefix, byName, false},       // backup: Schedule as JSON
+	{BackupTimelinePrefix, byName, false},       // backup: the timestamp that a timeline has reached, u64be
 	{diffPrefix, byName, false},                 // slot, decimal: schemaDiff as JSON
 	{databasePrefix, byID, true},                // Database as JSON
 	{tablePrefix, byID, true},                   // Table as JSON, see schema.TableRecord
