@@ -12,7 +12,9 @@ import (
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -100,10 +102,8 @@ func checkVersion(features *feature.Gate) error {
 	return features.Version().CheckSupported("the cluster")
 }
 
-// schemaKey is a key in the region that holds the schema. It need not exist.
-var schemaKey = []byte("m")
-
-// Ready returns nil if the gateway accepts clients, gets timestamps and can read the schema, and otherwise the reason why not.
+// Ready returns nil if the gateway accepts clients, gets timestamps and can read the schema, and no restore is unfinished.
+// Otherwise it returns the reason.
 func (g *Gateway) Ready(ctx context.Context) error {
 	if g.SQL.Stopping() {
 		return errors.New("the gateway is stopping")
@@ -112,10 +112,11 @@ func (g *Gateway) Ready(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("the gateway gets no timestamp: %w", err)
 	}
-	if _, err := g.Client.Snapshot(ts).Get(ctx, schemaKey); err != nil {
+	err = catalog.CheckNotRestoringAt(ctx, catalog.FromClient(g.Client), ts) // reads from the region of the schema
+	if err != nil && !errors.Is(err, coordination.ErrRestoring) {
 		return fmt.Errorf("the gateway cannot read the schema: %w", err)
 	}
-	return nil
+	return err
 }
 
 // Close waits for open transactions to end and stops the gateway. It calls the functions in between after the SQL server has

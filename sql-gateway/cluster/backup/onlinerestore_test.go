@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -22,7 +23,7 @@ func (r *fixture) restoreCluster(from objectstore.Store, at uint64) error {
 }
 
 // A running cluster gets the tables, accounts and settings of a point in time, but neither the schedule, the temporary tables nor
-// the table locks of the original. A failed attempt shows nothing, blocks DDL, and can be repeated.
+// the table locks of the original. A failed attempt shows nothing, blocks DDL and readiness, and can be repeated.
 func TestOnlineRestore(t *testing.T) {
 	t.Parallel()
 	source, target := newFixture(t), newFixture(t)
@@ -50,6 +51,7 @@ func TestOnlineRestore(t *testing.T) {
 	require.NoError(t, os.Rename(last, last+".away"))
 	require.ErrorIs(t, target.restoreCluster(source.location, at), os.ErrNotExist)
 	target.refuses("SELECT * FROM shop.t", "shop")
+	require.ErrorIs(t, target.ready(t.Context()), coordination.ErrRestoring)
 	for _, statement := range []string{
 		"CREATE TABLE t (id INT)", "CREATE TABLE t SELECT 1 AS id", "CREATE USER ann",
 		"CREATE BACKUP SCHEDULE s TO 'location' RETENTION 1 DAY", "BACKUP DATABASE * TO 'partial'",
@@ -59,6 +61,7 @@ func TestOnlineRestore(t *testing.T) {
 	require.NoError(t, os.Rename(last+".away", last))
 	require.ErrorContains(t, target.restoreCluster(source.location, at+1), "the restore of another backup is unfinished")
 	require.NoError(t, target.restoreCluster(source.location, 0), "continues with the time of the first attempt")
+	require.NoError(t, target.ready(t.Context()))
 
 	target.exec("INSERT INTO shop.t (v) VALUES (8)", "ADMIN CHECK TABLE shop.t", "CREATE TABLE fresh (id INT)")
 	for query, want := range map[string]string{
