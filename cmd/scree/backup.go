@@ -99,7 +99,7 @@ func newRestore() *cobra.Command {
 }
 
 func backupOrigin(pd *pdclient.Client) backup.Origin {
-	return backup.Origin{Drivers: pd.Drivers, Random: rand.Uint64}
+	return backup.Origin{Members: pd.Members, Random: rand.Uint64}
 }
 
 // backupGCPercent is GOGC for scree backup. Scans allocate each pair, while few of them are live.

@@ -74,7 +74,7 @@ func Start(cluster *node.Cluster, c sqlserver.Config, adjust ...func(*ClientConf
 	g.Client = kvclient.New(client.Placement, client.Dialer, client.Options)
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
 	c.ClusterID, c.Keyspaces, c.Backups = cluster.PD().ClusterID(), cluster.PD().Keyspaces, cluster.Backups()
-	c.BackupOrigin = backup.Origin{Drivers: cluster.PD().Drivers, Random: rand.Uint64}
+	c.BackupOrigin = backup.Origin{Members: cluster.PD().Members, Random: rand.Uint64}
 	c.DataDir, c.Spill, c.Modules = cluster.Dir(), cluster.Spill(), cluster.Modules()
 	c.Backfill = backfillStores(cluster, c.Logger)
 	if c.LogBin {

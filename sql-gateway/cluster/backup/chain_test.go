@@ -17,7 +17,7 @@ import (
 
 // timelineAt returns the timeline number n of a writer at a site.
 func timelineAt(kind, site string, n uint64) timeline {
-	return Origin{Drivers: func() []string { return []string{site} }, Random: func() uint64 { return n }}.newTimeline(kind)
+	return makeTimeline(kind, siteOf([]string{site}), n)
 }
 
 // writeBackup writes a full backup that has one key, and was recorded in the second after its own.

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/files/objectstore"
@@ -88,7 +89,9 @@ type history struct {
 }
 
 func (h *history) origin() backup.Origin {
-	return backup.Origin{Drivers: func() []string { return []string{h.name} }, Random: rand.Uint64}
+	return backup.Origin{Random: rand.Uint64, Members: func(context.Context) ([]*pdpb.Member, *pdpb.Member, error) {
+		return []*pdpb.Member{{ClientUrls: []string{h.name}}}, nil, nil
+	}}
 }
 
 // change commits later than everything that the other cluster has done.

@@ -70,7 +70,7 @@ func ResumeAsFormerOwner(ctx context.Context, g *Gateway, stored *Schedule) (flu
 	if err != nil {
 		return err, err
 	}
-	l.timeline = g.Origin.newTimeline(logKind)
+	l.timeline = makeTimeline(logKind, siteOf(nil), 1)
 	o.barrier, l.segmentEnd, l.checkpoint = stored.LogEnd.To, stored.endMarker().start(), stored.LogEnd.To
 	if l.visible, err = catalog.VisibleAt(ctx, catalog.FromClient(g.Client), l.checkpoint); err != nil {
 		return err, err

@@ -69,11 +69,20 @@ func (g *guard) enforce(ctx context.Context, c *Contents) error {
 	if !errors.Is(refusal, errOtherHistory) {
 		return refusal
 	}
+	return errors.Join(refusal, g.leaveNotice(ctx, c))
+}
+
+func (g *guard) leaveNotice(ctx context.Context, c *Contents) error {
 	common, err := g.lastCommon(ctx, c)
-	if notice := newNotice(g.origin.site(), common); err == nil && !slices.Contains(c.notices, notice) {
-		err = writeNotice(ctx, g.location, notice, g.origin.Drivers())
+	if err != nil {
+		return err
 	}
-	return errors.Join(refusal, err)
+	drivers, err := g.origin.drivers(ctx)
+	notice := newNotice(siteOf(drivers), common)
+	if err != nil || slices.Contains(c.notices, notice) {
+		return err
+	}
+	return writeNotice(ctx, g.location, notice, drivers)
 }
 
 // lastCommon returns the newest position of the chain that the cluster has, or zero.

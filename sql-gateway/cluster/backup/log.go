@@ -181,7 +181,10 @@ func (l *logWriter) resumeFrom(ctx context.Context, c *Contents) (err error) {
 	if err := l.guard.enforce(ctx, c); err != nil {
 		return err
 	}
-	l.timeline, l.marker = l.Origin.newTimeline(logKind), c.marker
+	if l.timeline, err = l.Origin.newTimeline(ctx, logKind); err != nil {
+		return err
+	}
+	l.marker = c.marker
 	if end := c.end().ts; end != 0 {
 		l.segmentEnd = c.lastSegmentEnd(end)
 	}

@@ -119,7 +119,7 @@ func (r *fixture) exec(statements ...string) {
 }
 
 func originOf(c *node.Cluster) backup.Origin {
-	return backup.Origin{Drivers: c.PD().Drivers, Random: rand.Uint64}
+	return backup.Origin{Members: c.PD().Members, Random: rand.Uint64}
 }
 
 // flushLog runs the log backup until it has all committed changes.

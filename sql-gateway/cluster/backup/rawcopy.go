@@ -132,15 +132,23 @@ func (l *logWriter) copyRawKeys(ctx context.Context) (err error) {
 		return err
 	}
 	copied := rawCopy{ClusterID: l.ClusterID, TS: l.checkpoint, RawKeys: *raw}
-	if l.marker.Timeline != "" {
-		copied.Timeline = l.Origin.newTimeline(snapshotKind)
-		if copied.Recorded, err = l.guard.ledger.record(ctx, position{copied.Timeline, copied.TS}); err != nil {
-			return err
-		}
-		if err := l.flush(ctx); err != nil { // its segment confirms the copy
-			return err
-		}
+	if copied.provenance, err = l.recordRawCopy(ctx); err != nil {
+		return err
 	}
 	copied.Format = formatOf(copied.Timeline)
 	return l.To.Put(ctx, dir+rawManifestName, func(out io.Writer) error { return json.NewEncoder(out).Encode(copied) })
+}
+
+// recordRawCopy gives the raw key copy at the checkpoint its timeline, and flushes the segment that confirms it.
+func (l *logWriter) recordRawCopy(ctx context.Context) (p provenance, err error) {
+	if l.marker.Timeline == "" {
+		return p, nil
+	}
+	if p.Timeline, err = l.Origin.newTimeline(ctx, snapshotKind); err != nil {
+		return p, err
+	}
+	if p.Recorded, err = l.guard.ledger.record(ctx, position{p.Timeline, l.checkpoint}); err != nil {
+		return p, err
+	}
+	return p, l.flush(ctx)
 }

@@ -2,12 +2,14 @@ package backup
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/zeebo/xxh3"
 )
 
@@ -59,7 +61,7 @@ func withoutTimeline(dir string) string {
 	return dir
 }
 
-// site returns the Origin.site of the writer, or "" for the empty timeline.
+// site returns the result of siteOf for the writer, or "" for the empty timeline.
 func (t timeline) site() string {
 	if !t.isValid() {
 		return ""
@@ -69,20 +71,38 @@ func (t timeline) site() string {
 
 // Origin supplies what a writer needs to begin timelines. Both fields are required.
 type Origin struct {
-	// Drivers returns the addresses of the cluster's placement drivers.
-	Drivers func() []string
+	// Members returns the cluster's placement drivers, and their leader.
+	Members func(context.Context) ([]*pdpb.Member, *pdpb.Member, error)
 	// Random returns numbers that differ between processes.
 	Random func() uint64
 }
 
-// site returns a hash of the cluster's addresses. It is evidence of which cluster is the copy, but no proof: only the choice
-// between a warning and an error depends on it.
-func (o Origin) site() string {
-	return fmt.Sprintf("%08x", xxh3.HashString(strings.Join(slices.Sorted(slices.Values(o.Drivers())), ","))>>32)
+// drivers returns the sorted URLs of the placement drivers.
+func (o Origin) drivers(ctx context.Context) (urls []string, err error) {
+	members, _, err := o.Members(ctx)
+	for _, m := range members {
+		urls = append(urls, m.ClientUrls...)
+	}
+	slices.Sort(urls)
+	return urls, err
 }
 
-func (o Origin) newTimeline(kind string) timeline {
-	return timeline(fmt.Sprintf("%s%s-%016x", kind, o.site(), o.Random()))
+// siteOf returns a hash of the result of Origin.drivers. It is evidence of which cluster is the copy, but no proof: only the choice
+// between a warning and an error depends on it.
+func siteOf(drivers []string) string {
+	return fmt.Sprintf("%08x", xxh3.HashString(strings.Join(drivers, ","))>>32)
+}
+
+func (o Origin) newTimeline(ctx context.Context, kind string) (timeline, error) {
+	drivers, err := o.drivers(ctx)
+	if err != nil {
+		return "", err
+	}
+	return makeTimeline(kind, siteOf(drivers), o.Random()), nil
+}
+
+func makeTimeline(kind, site string, random uint64) timeline {
+	return timeline(fmt.Sprintf("%s%s-%016x", kind, site, random))
 }
 
 // position is the history that the writer of a timeline has read up to a timestamp.

@@ -102,13 +102,17 @@ func Write(ctx context.Context, c *kvclient.Client, o Options) (_ *Manifest, err
 
 // record gives a backup that a log could continue its timeline. A cluster that accepts no writes can still be backed up, except as
 // the base of a log.
-func (b *copier) record(ctx context.Context) (err error) {
+func (b *copier) record(ctx context.Context) error {
 	m := &b.o.Manifest
 	if m.Part || b.api == kvrpcpb.APIVersion_V1TTL || !hasTimelines(m.ClusterVersion) {
 		m.Previous = nil
 		return nil
 	}
-	m.provenance, err = ledger{b.c}.recordBackup(ctx, position{b.o.Origin.newTimeline(snapshotKind), m.TS})
+	own, err := b.o.Origin.newTimeline(ctx, snapshotKind)
+	if err != nil {
+		return err
+	}
+	m.provenance, err = ledger{b.c}.recordBackup(ctx, position{own, m.TS})
 	if err == nil || m.Previous != nil || ctx.Err() != nil {
 		return err
 	}
