@@ -67,6 +67,8 @@ type committer struct {
 	// storeValidates is like onePC, for a transaction that would take two phases; see storevalidation.go. It changes only while no
 	// request is in flight.
 	storeValidates bool
+	// checksKeys is set if a request that may commit has mutations that leave no lock, and so no record of the outcome.
+	checksKeys bool
 	// unsent is set if the transaction has failed before its first prewrite, so that there is nothing to roll back.
 	unsent bool
 

@@ -24,7 +24,9 @@ func (m memorySource) prewrite(ctx context.Context, cm *committer) error {
 	}
 	// The holders of a shared lock need distinct commit timestamps.
 	cm.onePC = !cm.validates() && !shared && !cm.opts.alwaysPrepares()
-	cm.async = cm.onePC && cm.keys <= asyncKeysMax && keyBytes <= asyncBytesMax
+	// Readers decide an async commit by its locks, so they would commit it although a check has failed or is still running.
+	cm.checksKeys = cm.locks < cm.keys
+	cm.async = cm.onePC && !cm.checksKeys && cm.keys <= asyncKeysMax && keyBytes <= asyncBytesMax
 	bo := cm.c.newBackoff(cm.c.opts.WriteBudget)
 	batches, err := cm.c.cut(ctx, bo, cm.buf, cm.items)
 	if err == nil {

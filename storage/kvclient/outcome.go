@@ -15,7 +15,7 @@ import (
 // A request that may have committed the transaction, and whose answer got lost, leaves the decision to the primary key. The
 // question rolls back what is not committed, so that a request still under way cannot commit it later.
 func (cm *committer) outcome(ctx context.Context, cause error) (commitTS uint64, err error) {
-	if !cm.open || refused(cause) {
+	if !cm.open || refused(cause) && !cm.checksKeys {
 		return 0, cause
 	}
 	st, err := txnStatus{}, ctx.Err()
@@ -42,7 +42,8 @@ func (cm *committer) askPrimary(ctx context.Context, bo *Backoff) (txnStatus, er
 	return cm.c.resolver.statusAt(ctx, bo, 0, math.MaxUint64, &kvrpcpb.LockInfo{PrimaryLock: cm.primary, LockVersion: cm.startTS})
 }
 
-// refused reports whether a store decided against the transaction, which it does after it looked for its commit.
+// refused reports whether a store decided against the transaction, which it does after it looked for its commit. A key that is only
+// checked has no commit record, so it can fail the repetition of a request that has committed.
 func refused(err error) bool {
 	var conflict *WriteConflictError
 	var exists *KeyExistsError

@@ -199,7 +199,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 	case b.whole && len(b.region.Meta.Peers) > 1 && resp.OnePcCommitTs != 0:
 		cm.c.metrics.multiRegionCommits.Inc()
 	}
-	cm.accept(req, resp, b.region)
+	cm.accept(resp, b.region)
 	return nil
 }
 
@@ -315,7 +315,7 @@ func (cm *committer) noteLost(req *kvrpcpb.PrewriteRequest) {
 }
 
 // accept takes over what a store answered: one that does not choose a commit ts makes it two phases.
-func (cm *committer) accept(req *kvrpcpb.PrewriteRequest, resp *kvrpcpb.PrewriteResponse, from *Region) {
+func (cm *committer) accept(resp *kvrpcpb.PrewriteResponse, from *Region) {
 	cm.mu.Lock()
 	defer cm.mu.Unlock()
 	if resp.OnePcCommitTs != 0 && !cm.lost { // or else another store may have committed
@@ -325,11 +325,7 @@ func (cm *committer) accept(req *kvrpcpb.PrewriteRequest, resp *kvrpcpb.Prewrite
 		cm.c.metrics.storeValidations.Inc()
 	}
 	cm.minCommitTS = max(cm.minCommitTS, resp.MinCommitTs)
-	checksOnly := true
-	for _, m := range req.Mutations {
-		checksOnly = checksOnly && m.Op == kvrpcpb.Op_CheckNotExists
-	}
-	if resp.MinCommitTs == 0 && resp.OnePcCommitTs == 0 && !checksOnly {
+	if resp.MinCommitTs == 0 && resp.OnePcCommitTs == 0 {
 		cm.async = false
 	}
 }
