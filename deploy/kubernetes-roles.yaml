@@ -9,7 +9,7 @@ spec:
     - {name: flight-sql, port: 8815}
     - {name: console, port: 12321}
 ---
-# Names for the placement drivers and stores, also before they are ready: they find each other by them.
+# Names for the processes, also before they are ready: they find each other by them.
 apiVersion: v1
 kind: Service
 metadata: {name: scree-pd}
@@ -27,6 +27,15 @@ spec:
   publishNotReadyAddresses: true
   selector: {app: scree, role: store}
   ports: [{name: store, port: 20160}]
+---
+apiVersion: v1
+kind: Service
+metadata: {name: scree-gateway}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app: scree, role: gateway}
+  ports: [{name: status, port: 10080}]
 ---
 # scree-pd-0 finds its own address in --join, and begins the cluster. One StatefulSet has all members, so that they restart one at a time.
 apiVersion: apps/v1
@@ -103,11 +112,14 @@ spec:
     - metadata: {name: data}
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 100Gi}}}
 ---
+# A gateway has no tables, but its volume keeps its activity history and its logs when the pod is replaced.
 apiVersion: apps/v1
-kind: Deployment
+kind: StatefulSet
 metadata: {name: scree-gateway}
 spec:
+  serviceName: scree-gateway
   replicas: 2
+  podManagementPolicy: Parallel
   selector: {matchLabels: {app: scree, role: gateway}}
   template:
     metadata: {labels: {app: scree, role: gateway}}
@@ -124,16 +136,19 @@ spec:
         - name: scree
           image: scree
           args: ["gateway", "--compatibility", "mysql",
-                 "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "$(IP)",
+                 "--data-dir", "/data/gateway", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-gateway",
                  "--console-hosts", "scree,scree.$(NAMESPACE),scree.$(NAMESPACE).svc,scree.$(NAMESPACE).svc.cluster.local",
                  "--pd", "scree-pd-0.scree-pd:2379,scree-pd-1.scree-pd:2379,scree-pd-2.scree-pd:2379"]
           env:
-            - {name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           resources: {requests: {cpu: "500m", memory: 2Gi}, limits: {memory: 2Gi}}
           readinessProbe: {httpGet: {path: /ready, port: 10080}, periodSeconds: 5, timeoutSeconds: 3}
           volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
-      volumes: [{name: data, emptyDir: {}}, {name: tmp, emptyDir: {}}]
+      volumes: [{name: tmp, emptyDir: {}}]
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 20Gi}}}
 ---
 # A drain evicts one pod of a role at a time, and the next one only when its successor has caught up.
 apiVersion: policy/v1

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -29,6 +30,7 @@ type kubernetesObject struct {
 		Selector       struct {
 			Labels map[string]string `yaml:"matchLabels"`
 		}
+		Claims   []struct{ Metadata struct{ Name string } } `yaml:"volumeClaimTemplates"`
 		Template struct {
 			Spec struct {
 				Affinity   map[string]any
@@ -96,9 +98,13 @@ func checkKubernetes(t *testing.T, file, service string, wantBudgets map[string]
 		require.Equal(t, instances.Instance{Type: types[role]}.Path("/ready"), c.Probe.Get.Path, name)
 		require.Equal(t, ports[role], c.Probe.Get.Port, name)
 		require.Contains(t, c.Mounts, map[string]string{"name": "tmp", "mountPath": "/tmp"}, name)
-		if w.Kind == "StatefulSet" { // members become ready together, so they must start and find each other while not ready
-			require.Equal(t, "Parallel", w.Spec.PodManagement, name)
-			require.True(t, publishesAll[w.Spec.ServiceName], name)
+		require.Len(t, w.Spec.Claims, 1, "the data directory of %s must outlive its pod", name)
+		require.Contains(t, c.Mounts, map[string]string{"name": w.Spec.Claims[0].Metadata.Name, "mountPath": "/data"}, name)
+		require.Equal(t, "/data", path.Dir(c.Args[slices.Index(c.Args, "--data-dir")+1]), name)
+		// Members become ready together, so they must start and find each other while not ready.
+		require.Equal(t, "Parallel", w.Spec.PodManagement, name)
+		require.True(t, publishesAll[w.Spec.ServiceName], name)
+		if role != "gateway" {
 			// The controller deletes such pods together when it scales down, and in an update while another one is down.
 			hook := []string{"/scree", "ctl", "can-stop", fmt.Sprint("localhost:", ports[role]), "--wait", "--reserve"}
 			require.Equal(t, hook, c.Lifecycle.PreStop.Exec.Command, name)
