@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -35,7 +36,7 @@ func (f *ctlFlags) canStop() *cobra.Command {
 		Long: "Exits with status 0 if the placement drivers and all regions keep their majorities without a process, and otherwise\n" +
 			"prints the reason. ADDRESS is an HTTP port of the process: 10080 of a node or gateway, 20180 of a store, or 2379 of a\n" +
 			"placement driver. The default is 127.0.0.1:10080. For a process of 0.4.0 or 0.5.0 that runs no placement driver, give --pd.",
-		Example: "  scree ctl can-stop 10.0.0.1:10080\n  scree ctl can-stop --wait --reserve && systemctl restart scree",
+		Example: "  scree ctl can-stop 10.0.0.1:10080\n  scree ctl can-stop --wait --reserve && systemctl restart scree@node",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			secure, err := certificate.OpenMutual(f.cluster.files, slog.Default())
@@ -44,10 +45,10 @@ func (f *ctlFlags) canStop() *cobra.Command {
 			}
 			q := stopQuestion{client: instances.New(nil, secure), addr: append(args, "127.0.0.1:10080")[0], method: http.MethodGet}
 			q.cluster, q.hasPD = f.cluster, cmd.Flags().Changed("pd")
-			if reserve {
+			if q.progress = cmd.ErrOrStderr(); reserve {
 				q.method = http.MethodPost
 			}
-			if err := q.run(cmd.Context(), wait, cmd.ErrOrStderr()); err != nil {
+			if err := q.run(cmd.Context(), wait); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), q.addr, "may be stopped")
@@ -64,12 +65,13 @@ type stopQuestion struct {
 	client       *instances.Client
 	addr, method string
 	// cluster is for survey. Unless hasPD is set, the process's own placement driver replaces its address.
-	cluster clusterFlags
-	hasPD   bool
+	cluster  clusterFlags
+	hasPD    bool
+	progress io.Writer // gets the reasons for waiting, and the warning of a yes
 }
 
-// run asks once, or with wait for as long as the process refuses or is too slow. It prints each new reason to progress.
-func (q stopQuestion) run(ctx context.Context, wait bool, progress io.Writer) error {
+// run asks once, or with wait for as long as the process refuses or is too slow.
+func (q stopQuestion) run(ctx context.Context, wait bool) error {
 	for reported := ""; ; {
 		again, err := q.ask(ctx)
 		if !again || !wait {
@@ -77,7 +79,7 @@ func (q stopQuestion) run(ctx context.Context, wait bool, progress io.Writer) er
 		}
 		if err.Error() != reported {
 			reported = err.Error()
-			fmt.Fprintln(progress, "waiting:", reported)
+			fmt.Fprintln(q.progress, "waiting:", reported)
 		}
 		// The pause is random, so that processes whose reservations have collided do not collide again.
 		if clock.Sleep(ctx, canStopRetry/2+rand.N(canStopRetry)) != nil {
@@ -90,10 +92,12 @@ func (q stopQuestion) run(ctx context.Context, wait bool, progress io.Writer) er
 func (q stopQuestion) ask(ctx context.Context) (again bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, canStopTimeout)
 	defer cancel()
-	_, err = q.client.Fetch(ctx, instances.Instance{Type: setting.Gateway, StatusAddr: q.addr}, q.method, stopcheck.Path)
+	answer, err := q.client.Fetch(ctx, instances.Instance{Type: setting.Gateway, StatusAddr: q.addr}, q.method, stopcheck.Path)
 	refusal, answered := errors.AsType[*instances.StatusError](err)
 	switch {
 	case err == nil:
+		_, warning, _ := strings.Cut(strings.TrimSpace(string(answer)), "\n")
+		q.warn(warning)
 		return false, nil
 	case answered && refusal.Code == http.StatusServiceUnavailable:
 		return true, fmt.Errorf("%s may not be stopped: %s", q.addr, refusal.Text)
@@ -102,6 +106,12 @@ func (q stopQuestion) ask(ctx context.Context) (again bool, err error) {
 	}
 	err = fmt.Errorf("cannot ask %s, which must be the port 10080, 20180 or 2379 of a running process: %w", q.addr, err)
 	return ctx.Err() != nil, err
+}
+
+func (q stopQuestion) warn(warning string) {
+	if warning != "" {
+		fmt.Fprintln(q.progress, "warning:", warning)
+	}
 }
 
 // survey is ask for a process of a release before 0.6.0. It does the check that later releases do themselves.
@@ -124,7 +134,9 @@ func (q stopQuestion) survey(ctx context.Context) (again bool, err error) {
 		if err != nil {
 			return err
 		}
-		return stopcheck.New(c.pd, c.secure).Check(ctx, target)
+		warning, err := stopcheck.New(c.pd, c.secure).Check(ctx, target)
+		q.warn(warning)
+		return err
 	})
 	if err != nil {
 		return true, fmt.Errorf("%s may not be stopped: %w", q.addr, err)

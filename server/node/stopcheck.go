@@ -17,7 +17,7 @@ func (c *Cluster) StopCheck() *stopcheck.Process { return &c.stop }
 // startStopCheck lets StopCheck answer, and keeps the metric up to date until the returned function is called.
 func (c *Cluster) startStopCheck(o ClusterOptions) (stop func()) {
 	checker := stopcheck.New(c.client, o.TLS)
-	c.stop.Start(func(ctx context.Context) error { return checker.Check(ctx, c.stopTarget()) })
+	c.stop.Start(func(ctx context.Context) (string, error) { return checker.Check(ctx, c.stopTarget()) })
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {

@@ -4,7 +4,10 @@
 // process. It comes from a survey that asks each placement driver and each store now, because heartbeats can be a minute old. Only
 // voters that respond, have caught up, and are not stopping themselves count. Whatever is unknown does not count.
 //
-// The survey reads routes that every release has, so it also works during an upgrade.
+// Some groups have no voter to spare even when all is well: a region with one replica, or a cluster of one node. Waiting cannot
+// help them, so the answer is yes, with a warning, once all their other voters count and the cluster is not about to add one.
+//
+// The survey reads routes that every release has, so it also works during an upgrade. The exception needs release 0.6.0.
 package stopcheck
 
 import (
@@ -14,6 +17,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -21,6 +25,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/overload"
 )
 
 // Target lists the roles of a process.
@@ -43,47 +48,125 @@ func New(cluster Cluster, secure *certificate.Mutual) *Checker {
 	return &Checker{cluster: cluster, scheme: secure.Scheme(), http: &http.Client{Transport: transport}}
 }
 
-// Check returns nil if the target may be stopped, and otherwise the reason why not.
-func (c *Checker) Check(ctx context.Context, t Target) error {
+// Check returns an error unless the target may be stopped. The warning, if any, says what is unavailable while it is stopped.
+func (c *Checker) Check(ctx context.Context, t Target) (warning string, err error) {
+	var outages []string
 	if t.Driver != "" {
-		drivers, err := c.surveyDrivers(ctx)
+		lost, err := c.checkDrivers(ctx, t)
 		if err != nil {
-			return err
+			return "", err
 		}
-		if drivers.without(t); drivers.spare() < 0 {
-			return fmt.Errorf("the placement drivers would have no majority: %s", drivers)
+		if lost {
+			outages = append(outages, "the placement drivers")
 		}
 	}
-	if len(t.Stores) == 0 {
-		return nil
+	if len(t.Stores) > 0 {
+		lost, err := c.checkRegions(ctx, t)
+		if err != nil {
+			return "", err
+		}
+		if lost > 0 {
+			outages = append(outages, fmt.Sprint(lost, " regions"))
+		}
 	}
-	return c.surveyStores(ctx, func(s *survey) error { return s.check(t) })
+	if len(outages) == 0 {
+		return "", nil
+	}
+	return strings.Join(outages, " and ") + " have no voter to spare, and are unavailable while it is stopped", nil
 }
 
-// check returns an error unless the regions with a replica on the target keep their majorities without it.
-func (s *survey) check(t Target) error {
-	for _, id := range t.Stores {
-		if st, known := s.stores[id]; !known {
-			return fmt.Errorf("the placement driver does not list store %d", id)
-		} else if st.err != nil {
-			return fmt.Errorf("the replicas of store %d are unknown: %w", id, st.err)
+// checkDrivers is Check for the placement drivers. It reports whether they lose their majority.
+func (c *Checker) checkDrivers(ctx context.Context, t Target) (lost bool, err error) {
+	drivers, err := c.surveyDrivers(ctx)
+	if err != nil {
+		return false, err
+	}
+	if drivers.without(t); drivers.spare() >= 0 {
+		return false, nil
+	}
+	// Two separate placement drivers are a step in the replacement of a third. Nodes add members until there are three.
+	final := len(drivers) == 1
+	if len(t.Stores) > 0 && drivers.lacksRedundancy() {
+		s, err := c.newSurvey(ctx)
+		if err != nil {
+			return false, err
+		}
+		final = 1+len(s.otherStores(t)) < tolerantVoters
+	}
+	if !final || !drivers.lacksRedundancy() {
+		return false, fmt.Errorf("the placement drivers would have no majority: %s", drivers)
+	}
+	return true, nil
+}
+
+// checkRegions is Check for the regions. It returns how many lose their majority.
+func (c *Checker) checkRegions(ctx context.Context, t Target) (lost int, err error) {
+	var others []uint64
+	var small endangered
+	judge := func(s *survey) (err error) {
+		others = s.otherStores(t)
+		small, err = s.check(t)
+		return err
+	}
+	if err := c.surveyStores(ctx, judge); err != nil || small.regions == 0 {
+		return 0, err
+	}
+	for _, id := range others {
+		asking, cancel := context.WithTimeout(ctx, overload.Stretch(requestTimeout))
+		missing, err := c.cluster.MissingReplicas(asking, id)
+		cancel()
+		if err != nil {
+			return 0, fmt.Errorf("%w; it is unknown whether voters are being added: %w", small.err(), err)
+		}
+		if missing > 0 {
+			return 0, fmt.Errorf("%w; store %d is yet to get replicas", small.err(), id)
 		}
 	}
-	var example string
-	endangered := 0
+	// A voter that was added after the first survey need not have caught up.
+	err = c.surveyStores(ctx, judge)
+	return small.regions, err
+}
+
+// check returns an error if a region would lose its majority without the target. It excepts and returns those that lack redundancy.
+func (s *survey) check(t Target) (small endangered, err error) {
+	for _, id := range t.Stores {
+		if st, known := s.stores[id]; !known {
+			return small, fmt.Errorf("the placement driver does not list store %d", id)
+		} else if st.err != nil {
+			return small, fmt.Errorf("the replicas of store %d are unknown: %w", id, st.err)
+		}
+	}
+	var degraded endangered
 	for _, id := range slices.Sorted(maps.Keys(s.regions)) {
 		if r := s.regions[id]; r.isOn(t.Stores) {
-			if q := s.weakestQuorum(r, t); q.spare() < 0 {
-				if endangered++; example == "" {
-					example = fmt.Sprintf("region %d: %s", id, q)
-				}
+			if q := s.weakestQuorum(r, t); q.lacksRedundancy() {
+				small.add(id, q)
+			} else if q.spare() < 0 {
+				degraded.add(id, q)
 			}
 		}
 	}
-	if endangered > 0 {
-		return fmt.Errorf("%d regions would have no majority, such as %s", endangered, example)
+	return small, degraded.err()
+}
+
+// endangered counts regions that would have no majority.
+type endangered struct {
+	regions int
+	example string
+}
+
+func (e *endangered) add(id uint64, q quorum) {
+	if e.regions++; e.example == "" {
+		e.example = fmt.Sprintf("region %d: %s", id, q)
 	}
-	return nil
+}
+
+// err returns nil if there is no such region.
+func (e endangered) err() error {
+	if e.regions == 0 {
+		return nil
+	}
+	return fmt.Errorf("%d regions would have no majority, such as %s", e.regions, e.example)
 }
 
 // Tolerance is how many more processes may fail without costing a majority. It is -1 if one is lost already.

@@ -33,11 +33,14 @@ type fakeCluster struct {
 	nodes   map[string]*fakeNode
 	region  *metapb.Region
 	listErr error
+	// missing answers MissingReplicas. By default, each store is to get a replica.
+	missing func() (int, error)
 }
 
 // newFakeCluster returns n nodes. The first three have placement drivers, and all have a voter of one region, which node 1 leads.
 func newFakeCluster(n uint64) *fakeCluster {
 	c := &fakeCluster{nodes: map[string]*fakeNode{}, region: &metapb.Region{Id: 7, RegionEpoch: &metapb.RegionEpoch{ConfVer: 5}}}
+	c.missing = func() (int, error) { return 1, nil }
 	for id := uint64(1); id <= n; id++ {
 		c.region.Peers = append(c.region.Peers, &metapb.Peer{Id: 10 + id, StoreId: id})
 		replica := raftstore.RegionStatus{
@@ -69,6 +72,8 @@ func (c *fakeCluster) StoreInfos(context.Context) (list []pdhttp.StoreInfo, err 
 	}
 	return list, c.listErr
 }
+
+func (c *fakeCluster) MissingReplicas(context.Context, uint64) (int, error) { return c.missing() }
 
 func (c *fakeCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	n, w := c.nodes[r.URL.Host], httptest.NewRecorder()
@@ -145,12 +150,64 @@ func TestCheck(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newFakeCluster(test.nodes)
 				test.change(c)
-				err := c.checker().Check(t.Context(), Target{Stores: []uint64{2}, Driver: "2"})
+				warning, err := c.checker().Check(t.Context(), Target{Stores: []uint64{2}, Driver: "2"})
+				require.Empty(t, warning)
 				if test.want == "" {
 					require.NoError(t, err)
 				} else {
 					require.ErrorContains(t, err, test.want)
 				}
+			})
+		})
+	}
+}
+
+// A group that has no voter to spare when all is well does not prevent a stop. One that is degraded or still growing does.
+func TestCheckWithoutRedundancy(t *testing.T) {
+	node := Target{Stores: []uint64{1}, Driver: "1"}
+	voters := func(n int) func(*fakeCluster) { return func(c *fakeCluster) { c.region.Peers = c.region.Peers[:n] } }
+	unchanged := func(*fakeCluster) {}
+	for name, test := range map[string]struct {
+		nodes            uint64
+		target           Target
+		change           func(*fakeCluster)
+		warning, refusal string
+	}{
+		"one replica":   {3, node, voters(1), "1 regions have no voter to spare", ""},
+		"two replicas":  {3, node, voters(2), "1 regions have no voter to spare", ""},
+		"sole survivor": {1, node, unchanged, "the placement drivers and 1 regions have", ""},
+		"two nodes":     {2, node, unchanged, "the placement drivers and 1 regions have", ""},
+		"playground": {3, Target{Stores: []uint64{1, 2, 3}, Driver: "1"}, func(c *fakeCluster) {
+			c.nodes["2"].noDriver, c.nodes["3"].noDriver = true, true
+		}, "the placement drivers and 1 regions have", ""},
+		"one separate driver":  {1, Target{Driver: "1"}, unchanged, "the placement drivers have", ""},
+		"two separate drivers": {2, Target{Driver: "1"}, unchanged, "", "1 of 2 voters would remain"},
+		"other node down":      {2, node, func(c *fakeCluster) { c.nodes["2"].down = true }, "", "2 is not ready"},
+		"other replica behind": {2, node, func(c *fakeCluster) { c.replica("2").AppliedIndex = 90 }, "", "10 entries behind"},
+		"growing": {2, node, func(c *fakeCluster) {
+			c.missing = func() (int, error) { return 1, nil }
+		}, "", "store 2 is yet to get replicas"},
+		"growth unknown": {2, node, func(c *fakeCluster) {
+			c.missing = func() (int, error) { return 0, errors.New("no leader") }
+		}, "", "unknown whether voters are being added: no leader"},
+		"grown during the check": {3, node, func(c *fakeCluster) {
+			all := c.region.Peers
+			c.region.Peers, c.replica("3").AppliedIndex = all[:2], 90
+			c.missing = func() (int, error) { c.region.Peers = all; return 0, nil }
+		}, "", "10 entries behind"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newFakeCluster(test.nodes)
+				c.missing = func() (int, error) { return 0, nil }
+				test.change(c)
+				warning, err := c.checker().Check(t.Context(), test.target)
+				if test.refusal != "" {
+					require.ErrorContains(t, err, test.refusal)
+					return
+				}
+				require.NoError(t, err)
+				require.Regexp(t, "^"+test.warning, warning)
 			})
 		})
 	}
@@ -171,17 +228,17 @@ func TestReserve(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(3)
 		for _, n := range c.nodes {
-			n.process.Start(func(ctx context.Context) error {
-				err := c.checker().Check(ctx, Target{Stores: []uint64{n.report.StoreID}})
+			n.process.Start(func(ctx context.Context) (string, error) {
+				warning, err := c.checker().Check(ctx, Target{Stores: []uint64{n.report.StoreID}})
 				time.Sleep(time.Millisecond) // on the fake clock, this lets all processes finish the same step
-				return err
+				return warning, err
 			})
 		}
 		var all sync.WaitGroup
 		granted := make(chan struct{}, len(c.nodes))
 		for _, n := range c.nodes {
 			all.Go(func() {
-				if err := n.process.Reserve(t.Context()); err == nil {
+				if _, err := n.process.Reserve(t.Context()); err == nil {
 					granted <- struct{}{}
 				} else {
 					assert.False(t, n.process.Stopping(), "a refused process withdraws")
@@ -191,10 +248,14 @@ func TestReserve(t *testing.T) {
 		all.Wait()
 		require.LessOrEqual(t, len(granted), 1)
 		time.Sleep(ReservationTime)
-		require.NoError(t, c.nodes["1"].process.Reserve(t.Context()))
-		require.NoError(t, c.nodes["1"].process.Reserve(t.Context()))
-		require.ErrorContains(t, c.nodes["2"].process.Check(t.Context()), "store 1 at 1 is about to stop")
+		for range 2 {
+			_, err := c.nodes["1"].process.Reserve(t.Context())
+			require.NoError(t, err)
+		}
+		_, err := c.nodes["2"].process.Check(t.Context())
+		require.ErrorContains(t, err, "store 1 at 1 is about to stop")
 		time.Sleep(ReservationTime)
-		require.NoError(t, c.nodes["2"].process.Check(t.Context()))
+		_, err = c.nodes["2"].process.Check(t.Context())
+		require.NoError(t, err)
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,38 +26,40 @@ const ReservationTime = time.Minute
 // announces its stop, and then surveys the others. Of two that do so, at least one sees the other's announcement and withdraws.
 // The announcement ends with the process, which then counts again only when it has caught up.
 type Process struct {
-	check     atomic.Pointer[func(context.Context) error]
+	check     atomic.Pointer[func(context.Context) (string, error)]
 	reserving sync.Mutex                // serializes Reserve
 	until     atomic.Pointer[time.Time] // the end of the announcement; nil if there is none
 	stopping  atomic.Bool
 }
 
 // Start sets the function that checks the process's Target.
-func (p *Process) Start(check func(context.Context) error) { p.check.Store(&check) }
+func (p *Process) Start(check func(context.Context) (warning string, err error)) {
+	p.check.Store(&check)
+}
 
-// Check returns nil if the process may be stopped, and otherwise the reason why not.
-func (p *Process) Check(ctx context.Context) error {
+// Check is Checker.Check for this process.
+func (p *Process) Check(ctx context.Context) (warning string, err error) {
 	check := p.check.Load()
 	if check == nil {
-		return errors.New("the process is starting")
+		return "", errors.New("the process is starting")
 	}
 	return (*check)(ctx)
 }
 
 // Reserve is like Check. If it succeeds, other processes count this one as stopped for ReservationTime.
-func (p *Process) Reserve(ctx context.Context) error {
+func (p *Process) Reserve(ctx context.Context) (warning string, err error) {
 	p.reserving.Lock()
 	defer p.reserving.Unlock()
-	if err := p.Check(ctx); err != nil { // an announcement without a chance would only hold up the others
-		return err
+	if _, err := p.Check(ctx); err != nil { // an announcement without a chance would only hold up the others
+		return "", err
 	}
 	before := p.until.Swap(new(time.Now().Add(time.Hour))) // outlasts the check
-	if err := p.Check(ctx); err != nil {
+	if warning, err = p.Check(ctx); err != nil {
 		p.until.Store(before)
-		return err
+		return "", err
 	}
 	p.until.Store(new(time.Now().Add(ReservationTime)))
-	return nil
+	return warning, nil
 }
 
 // BeginStop announces that the process is stopping, whatever the answer would be.
@@ -71,17 +74,18 @@ func (p *Process) Stopping() bool {
 	return p.stopping.Load() || until != nil && time.Now().Before(*until)
 }
 
-// ServeHTTP answers 200 for yes, and 503 with the reason for no.
+// ServeHTTP answers 200 for yes, and 503 with the reason for no. The line after a "yes", if any, is the warning.
 func (p *Process) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ask := p.Check
 	if r.Method == http.MethodPost {
 		ask = p.Reserve
 	}
-	if err := ask(r.Context()); err != nil {
+	warning, err := ask(r.Context())
+	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	fmt.Fprintln(w, "yes")
+	fmt.Fprintln(w, strings.TrimSpace("yes\n"+warning))
 }
 
 // Register adds the routes of Path to a mux. A nil Process adds none.

@@ -32,6 +32,23 @@ func (q quorum) spare() int {
 	return spare
 }
 
+// tolerantVoters is the least number of voters that tolerates a failure.
+const tolerantVoters = 3
+
+// lacksRedundancy reports whether the target is needed for a majority although no other voter is absent, because the voters are
+// too few or all in the target.
+func (q quorum) lacksRedundancy() bool {
+	stopping := 0
+	for _, v := range q {
+		if v.absence == wouldStop {
+			stopping++
+		} else if v.absence != "" {
+			return false
+		}
+	}
+	return stopping > 0 && (len(q) < tolerantVoters || stopping == len(q))
+}
+
 func (q quorum) String() string {
 	var absent []string
 	for _, v := range q {

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +25,8 @@ type Cluster interface {
 	// Voters returns the client addresses of the placement drivers that vote.
 	Voters(context.Context) ([]string, error)
 	StoreInfos(context.Context) ([]pdhttp.StoreInfo, error)
+	// MissingReplicas returns the number of regions that tolerate no failure, and are to get a voter on the store.
+	MissingReplicas(ctx context.Context, store uint64) (int, error)
 }
 
 // StoreReport is the part of a store's /status that a survey reads. Release 0.5 reports only StoreID and Regions.
@@ -85,6 +89,11 @@ func (s *survey) name(id uint64) string {
 		return fmt.Sprintf("store %d at %s", id, st.addr)
 	}
 	return fmt.Sprint("store ", id)
+}
+
+// otherStores returns the stores outside the target, including those that are down.
+func (s *survey) otherStores(t Target) []uint64 {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.stores)), func(id uint64) bool { return slices.Contains(t.Stores, id) })
 }
 
 func (c *Checker) newSurvey(ctx context.Context) (*survey, error) {

@@ -68,5 +68,6 @@ func TestNodesStopAndRecover(t *testing.T) {
 	at := regexp.MustCompile(`--at '(.*)'`).FindStringSubmatch(report)
 	require.NotNil(t, at, report)
 	c.await(nodes[2])
+	require.Contains(t, must("ctl", "can-stop", c.addr(10080, 2), "--wait"), "warning: the placement drivers and ", "sole survivor")
 	must("backup", t.TempDir(), "--client-only", "--at", at[1], "--pd", c.addr(2379, 2))
 }
