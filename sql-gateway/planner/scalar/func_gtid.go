@@ -58,17 +58,17 @@ var serverUUID = regexp.MustCompile(`^[0-9a-f]{8}-?([0-9a-f]{4}-?){3}[0-9a-f]{12
 func parseGTIDs(text string) (gtidSet, error) {
 	malformed := &sqlerr.Error{Code: 1772, Message: fmt.Sprintf("Malformed GTID set specification '%.256s'.", text)}
 	set := gtidSet{}
-	for _, part := range strings.Split(text, ",") {
-		fields := strings.Split(strings.ToLower(strings.TrimSpace(part)), ":")
-		if fields[0] == "" && len(fields) == 1 {
+	for part := range strings.SplitSeq(text, ",") {
+		id, intervals, ok := strings.Cut(strings.ToLower(strings.TrimSpace(part)), ":")
+		if id == "" && !ok {
 			continue
 		}
-		if !serverUUID.MatchString(fields[0]) || len(fields) == 1 {
+		if !serverUUID.MatchString(id) || !ok {
 			return nil, malformed
 		}
-		id := strings.ReplaceAll(fields[0], "-", "")
+		id = strings.ReplaceAll(id, "-", "")
 		id = strings.Join([]string{id[:8], id[8:12], id[12:16], id[16:20], id[20:]}, "-")
-		for _, f := range fields[1:] {
+		for f := range strings.SplitSeq(intervals, ":") {
 			from, to, isRange := strings.Cut(strings.TrimSpace(f), "-")
 			first, err := strconv.ParseInt(strings.TrimSpace(from), 10, 64)
 			last := first
@@ -106,10 +106,14 @@ func mergeIntervals(list []gtidInterval) (out []gtidInterval) {
 func (s gtidSet) subtract(other gtidSet) gtidSet {
 	out := gtidSet{}
 	for id, list := range s {
+		holes := other[id]
 		for _, in := range list {
-			for _, hole := range other[id] {
-				if hole.last < in.first || hole.first > in.last {
-					continue
+			for len(holes) > 0 && holes[0].last < in.first {
+				holes = holes[1:]
+			}
+			for _, hole := range holes {
+				if hole.first > in.last {
+					break
 				}
 				if hole.first > in.first {
 					out[id] = append(out[id], gtidInterval{in.first, hole.first - 1})
@@ -128,13 +132,13 @@ func (s gtidSet) subtract(other gtidSet) gtidSet {
 func (s gtidSet) String() string {
 	var parts []string
 	for _, id := range slices.Sorted(maps.Keys(s)) {
-		text := id
+		text := []byte(id)
 		for _, in := range s[id] {
-			if text += ":" + strconv.FormatInt(in.first, 10); in.last > in.first {
-				text += "-" + strconv.FormatInt(in.last, 10)
+			if text = strconv.AppendInt(append(text, ':'), in.first, 10); in.last > in.first {
+				text = strconv.AppendInt(append(text, '-'), in.last, 10)
 			}
 		}
-		parts = append(parts, text)
+		parts = append(parts, string(text))
 	}
 	return strings.Join(parts, ",\n")
 }
