@@ -1,6 +1,7 @@
 package scalar
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"math"
 	"slices"
@@ -214,6 +215,9 @@ func (e *Expr) ConstKey() ConstKey {
 	return ConstKey{text: e.Identity()}
 }
 
+// keyValueBytesMax is the length above which a key has the hash of a constant. Its quoted text could be four times as long.
+const keyValueBytesMax = 1 << 10
+
 func (e *Expr) appendKey(b *strings.Builder, byParameter bool) {
 	switch e.Kind {
 	case KindColumn:
@@ -229,6 +233,10 @@ func (e *Expr) appendKey(b *strings.Builder, byParameter bool) {
 		b.WriteString(strconv.Itoa(int(e.Type.Tp)))
 		b.WriteByte(':')
 		b.WriteString(strconv.Itoa(int(e.val.Kind())))
+		if d := e.Value(); (d.Kind() == datum.Bytes || d.Kind() == datum.JSON) && len(d.Bytes()) > keyValueBytesMax {
+			fmt.Fprintf(b, "#%x", sha256.Sum256(d.Bytes()))
+			return
+		}
 		b.WriteString(strconv.Quote(exactValue(e)))
 	default:
 		if byParameter && e.volatile { // two calls of RAND() are different values

@@ -1,0 +1,23 @@
+package scalar
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/pingcap/tipb/go-tipb"
+	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/datum"
+)
+
+// The key of a long constant is short, and depends on all its bytes.
+func TestKeyOfLongConstant(t *testing.T) {
+	key := func(last byte) string {
+		return Const(datum.NewBytes(append(bytes.Repeat([]byte{0}, 1<<16), last)), &tipb.FieldType{Tp: column.TypeVarString}).Key()
+	}
+	first := key(1)
+	require.Less(t, len(first), 100)
+	require.Equal(t, first, key(1))
+	require.NotEqual(t, first, key(2))
+}
