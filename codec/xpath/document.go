@@ -3,6 +3,7 @@
 package xpath
 
 import (
+	"bytes"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -47,6 +48,19 @@ type SyntaxError struct {
 
 func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("parse error at line %d pos %d: %s", e.Line, e.Column, e.Cause)
+}
+
+// MemoryFor estimates the bytes that the evaluation of a path in a document needs.
+func MemoryFor(document, path []byte) int {
+	const tagBytes, attributeBytes, pathBytes = 320, 320, 64 // a tag may follow a text, and each byte of a path may be an operator
+	// Without quotes and values, a space begins an attribute.
+	attributes, inTag := 0, false
+	for _, c := range document {
+		if inTag = c == '<' || inTag && c != '>'; c == '=' || inTag && c <= ' ' {
+			attributes++
+		}
+	}
+	return bytes.Count(document, []byte("<"))*tagBytes + attributes*attributeBytes + len(path)*pathBytes
 }
 
 // Parse parses a document. It may have any number of top-level elements, including none.
@@ -130,11 +144,14 @@ func (d *Document) addAttributes(of int, list []xml.Attr) {
 // textOf returns the text directly inside node i, excluding that of nested elements.
 func (d *Document) textOf(i int) string {
 	if n := d.nodes[i]; n.kind == text || n.kind == attribute {
+		d.continues(len(n.text)) // the caller reads the text; its next step gives up
 		return n.text
 	}
 	var out strings.Builder
 	for k := i + 1; k < len(d.nodes) && d.nodes[k].from < d.nodes[i].to; k++ {
-		if n := d.nodes[k]; n.parent == i && n.kind == text {
+		if n := d.nodes[k]; !d.continues(1 + len(n.text)) {
+			break
+		} else if n.parent == i && n.kind == text {
 			out.WriteString(n.text)
 		}
 	}

@@ -195,6 +195,9 @@ func (s *step) selectNodes(c context) nodeSet {
 func filter(d *Document, set nodeSet, predicate expression) nodeSet {
 	var out nodeSet
 	for i, n := range set {
+		if !d.continues(1) {
+			return nil
+		}
 		v := predicate(context{d, n, i + 1, len(set)})
 		if position, ok := v.(float64); ok && position == float64(i+1) || !ok && isTrue(d, v) {
 			out = append(out, n)
@@ -208,7 +211,10 @@ func walk(c context, from nodeSet, steps []*step) nodeSet {
 	for _, s := range steps {
 		var next nodeSet
 		for _, n := range from {
-			next = append(next, s.selectNodes(context{doc: c.doc, node: n})...)
+			if next = append(next, s.selectNodes(context{doc: c.doc, node: n})...); len(next) > 2*len(c.doc.nodes) {
+				slices.Sort(next)
+				next = slices.Compact(next)
+			}
 		}
 		slices.Sort(next)
 		from = slices.Compact(next)

@@ -76,26 +76,56 @@ func (p *parser) binary(level int) expression {
 	if level == len(operators) {
 		return p.unary()
 	}
-	left := p.binary(level + 1)
+	first := p.binary(level + 1)
+	var rest []operand
 	for {
 		i := slices.IndexFunc(operators[level], p.accept)
 		if i < 0 {
-			return left
+			return chain(first, rest)
 		}
-		left = operation(operators[level][i], left, p.binary(level+1))
+		rest = append(rest, operand{operators[level][i], p.binary(level + 1)})
 	}
 }
 
-func operation(op string, l, r expression) expression {
-	switch op {
-	case "or":
-		return func(c context) value { return isTrue(c.doc, l(c)) || isTrue(c.doc, r(c)) }
-	case "and":
-		return func(c context) value { return isTrue(c.doc, l(c)) && isTrue(c.doc, r(c)) }
-	case "+", "-", "*", "div", "mod":
-		return func(c context) value { return calculate(op, numberOf(c.doc, l(c)), numberOf(c.doc, r(c))) }
+// operand is the right side of a binary operator.
+type operand struct {
+	op   string
+	eval expression
+}
+
+// chain applies operators from left to right. It is a loop, because a long chain would overflow the stack.
+func chain(first expression, rest []operand) expression {
+	if len(rest) == 0 {
+		return first
 	}
-	return func(c context) value { return compare(c.doc, op, l(c), r(c)) }
+	return func(c context) value {
+		v := first(c)
+		for i := 0; i < len(rest) && c.doc.continues(1); i++ {
+			v = rest[i].apply(c, v)
+		}
+		return v
+	}
+}
+
+func (r operand) apply(c context, left value) value {
+	switch r.op {
+	case "or":
+		return isTrue(c.doc, left) || isTrue(c.doc, r.eval(c))
+	case "and":
+		return isTrue(c.doc, left) && isTrue(c.doc, r.eval(c))
+	case "+", "-", "*", "div", "mod":
+		return calculate(r.op, numberOf(c.doc, left), numberOf(c.doc, r.eval(c)))
+	case "|":
+		x, ok1 := left.(nodeSet)
+		y, ok2 := r.eval(c).(nodeSet)
+		if !ok1 || !ok2 {
+			return nodeSet{}
+		}
+		both := slices.Concat(x, y)
+		slices.Sort(both)
+		return slices.Compact(both)
+	}
+	return compare(c.doc, r.op, left, r.eval(c))
 }
 
 func calculate(op string, a, b float64) float64 {
@@ -122,21 +152,12 @@ func (p *parser) unary() expression {
 		e := p.unary()
 		return func(c context) value { return -numberOf(c.doc, e(c)) }
 	}
-	left := p.path()
+	first := p.path()
+	var rest []operand
 	for p.accept("|") {
-		a, b := left, p.path()
-		left = func(c context) value {
-			x, ok1 := a(c).(nodeSet)
-			y, ok2 := b(c).(nodeSet)
-			if !ok1 || !ok2 {
-				return nodeSet{}
-			}
-			both := slices.Concat(x, y)
-			slices.Sort(both)
-			return slices.Compact(both)
-		}
+		rest = append(rest, operand{"|", p.path()})
 	}
-	return left
+	return chain(first, rest)
 }
 
 // path parses a location path, or a primary expression that location steps may follow.

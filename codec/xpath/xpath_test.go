@@ -1,6 +1,8 @@
 package xpath
 
 import (
+	"runtime/debug"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -40,6 +42,18 @@ func TestExtract(t *testing.T) {
 	for _, src := range []string{`<a><b>1</a>`, `<a x="1">1`, `</a>`} {
 		_, err := Parse(src)
 		require.Error(t, err, src)
+	}
+}
+
+// A long chain of operators needs no deep stack.
+func TestLongChain(t *testing.T) {
+	defer debug.SetMaxStack(debug.SetMaxStack(1 << 20))
+	d, err := Parse("<a>x</a>")
+	require.NoError(t, err)
+	for src, want := range map[string]string{strings.Repeat("1+", 50_000) + "1": "50001", strings.Repeat("a|", 50_000) + "a": "x"} {
+		p, err := Compile(src)
+		require.NoError(t, err)
+		require.Equal(t, want, p.Extract(d))
 	}
 }
 
