@@ -54,7 +54,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -167,6 +167,10 @@ copies: build ## random databases through replication, import and backup: make c
 
 scale-pd: ## the placement driver alone with STORES and REGIONS: the costs of heartbeats and patrols, and its memory
 	$(GO) test -count 1 -timeout 1h -v -run TestScale ./server/pd -args -stores $(STORES) -regions $(REGIONS)
+
+large-arguments: ## every function with arguments of BYTES, under limits of memory and CPU time; FUNCTIONS=regexp selects some
+	$(GO) test -count 1 -timeout 24h -run 'TestEveryFunctionWithLargeArguments/$(FUNCTIONS)' ./executor/expr \
+		-argument-bytes $(or $(BYTES),1000000)
 
 explore: ## property tests with new cases, CHECKS of each: make explore CHECKS=2000
 	@for dir in $$(git grep -l 'rapid\.Check' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \

@@ -205,7 +205,7 @@ func (r *dagRun) newEnv(ctx context.Context) {
 	all.expr = expr.Context{
 		Flags: r.dag.Flags, SQLMode: r.dag.GetSqlMode(), Location: r.location,
 		DivPrecisionIncrement: divPrecisionIncrement(r.dag), MaxAllowedPacket: r.dag.GetMaxAllowedPacket(),
-		Warnings: &all.warnings, Now: r.statementTime, Random: r.e.opts.Random, Err: ctx.Err, Wasm: &all.wasm,
+		Warnings: &all.warnings, Now: r.statementTime, Random: r.e.opts.Random, Err: ctx.Err, Wasm: &all.wasm, Memory: &all.memory,
 	}
 	all.env = executor.Env{
 		Partial: true, Repeats: r.merges(), Memory: &all.memory, Spill: r.e.opts.Spill, Expr: &all.expr,

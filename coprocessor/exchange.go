@@ -56,10 +56,11 @@ func (e *Endpoint) Partition(
 	if err != nil {
 		return nil, false, err
 	}
+	memory := e.opts.Memory.Query(e.memoryMax.Load())
 	env := &executor.Env{Expr: &expr.Context{
 		Flags: below.Flags, SQLMode: below.GetSqlMode(), Location: location, DivPrecisionIncrement: divPrecisionIncrement(below),
 		MaxAllowedPacket: below.GetMaxAllowedPacket(), Warnings: &expr.Warnings{}, Random: e.opts.Random, Now: e.opts.Now, Err: ctx.Err,
-		Wasm: new(e.wasmEnv(ctx, e.opts.Memory.Query(e.memoryMax.Load()))),
+		Wasm: new(e.wasmEnv(ctx, memory)), Memory: memory,
 	}}
 	rows, err := executor.NewPartitioner(sender, env, func(i int, b executor.Batch) error {
 		sent = true

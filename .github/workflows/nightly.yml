@@ -28,6 +28,7 @@ jobs:
           - privileges SEED=25
           - copies SEEDS=20
           - explore
+          - large-arguments
           - fuzz FUZZTIME=1m
           - clients
           - browser

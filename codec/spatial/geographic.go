@@ -45,7 +45,7 @@ func SphereDistance(a, b Value, radius float64) (float64, error) {
 			return 0, err
 		}
 		least = 1
-		for from, to, i := g.DumpCoordinates(), h.DumpCoordinates(), 0; i < from.Length(); i++ {
+		for from, to, i := g.DumpCoordinates(), h.DumpCoordinates(), 0; i < from.Length() && a.budget.spend(to.Length()); i++ {
 			for k := range to.Length() {
 				least = min(least, haversine(from.GetXY(i), to.GetXY(k)))
 			}

@@ -3,7 +3,6 @@ package spatial
 import (
 	"bytes"
 	"encoding/binary"
-	"math"
 	"strconv"
 	"strings"
 
@@ -20,11 +19,13 @@ type GeoJSONInput struct {
 }
 
 // FromGeoJSON returns the value of a binary JSON document, or nil for null and for a feature without a geometry.
-func (f Function) FromGeoJSON(doc []byte, in GeoJSONInput) ([]byte, error) {
-	if isJSONNull(doc) {
-		return nil, nil
+func (f Function) FromGeoJSON(bin []byte, in GeoJSONInput) ([]byte, error) {
+	doc, err := value.ReadJSON(bin)
+	if err != nil || doc.IsNull() {
+		return nil, err
 	}
-	r := geoJSONReader{function: f, GeoJSONInput: in, out: make([]byte, sridLen)}
+	room := len(bin) * 5 / 9 // a position has 39 bytes, and a point 21
+	r := geoJSONReader{function: f, GeoJSONInput: in, out: make([]byte, sridLen, sridLen+room)}
 	if err := r.object(doc, anyObject, 0); err != nil || len(r.out) == sridLen {
 		return nil, err
 	}
@@ -64,8 +65,6 @@ var geoJSONKinds = map[string]Kind{
 	"MultiPoint": MultiPoint, "MultiLineString": MultiLineString, "MultiPolygon": MultiPolygon,
 }
 
-func isJSONNull(doc []byte) bool { return bytes.Equal(doc, value.JSONNull()) }
-
 func (r *geoJSONReader) errInvalid() error {
 	return value.Errorf(codeInvalidGeoJSON, "Invalid GeoJSON data provided to function %s", r.function)
 }
@@ -75,51 +74,42 @@ func (r *geoJSONReader) errType(name, want string) error {
 		"Invalid GeoJSON data provided to function %s: Member '%s' must be of type '%s'", r.function, name, want)
 }
 
-// findMember returns a member of an object, or nil. As in MySQL, the case of its name does not matter.
-func findMember(members []value.JSONMember, name string) []byte {
-	for _, m := range members {
-		if strings.EqualFold(string(m.Key), name) {
-			return m.Value
+// findMember returns a member of an object. As in MySQL, the case of its name does not matter.
+func findMember(object value.JSONNode, name string) (_ value.JSONNode, ok bool) {
+	for i := range object.Len() {
+		if bytes.EqualFold(object.Key(i), []byte(name)) {
+			return object.At(i), true
 		}
 	}
-	return nil
+	return value.JSONNode{}, false
 }
 
 // require returns a member that has the type code want. One that must be an object may also be null.
-func (r *geoJSONReader) require(members []value.JSONMember, name string, want byte) ([]byte, error) {
-	switch doc := findMember(members, name); {
-	case doc == nil:
-		return nil, value.Errorf(codeMissingMember,
+func (r *geoJSONReader) require(members value.JSONNode, name string, want byte) (value.JSONNode, error) {
+	doc, ok := findMember(members, name)
+	switch {
+	case !ok:
+		return doc, value.Errorf(codeMissingMember,
 			"Invalid GeoJSON data provided to function %s: Missing required member '%s'", r.function, name)
-	case doc[0] == want || want == value.JSONObject && isJSONNull(doc):
+	case doc.Type() == want || want == value.JSONObject && doc.IsNull():
 		return doc, nil
 	}
 	typeNames := map[byte]string{value.JSONObject: "object", value.JSONArray: "array", value.JSONString: "string"}
-	return nil, r.errType(name, typeNames[want])
+	return doc, r.errType(name, typeNames[want])
 }
 
-func (r *geoJSONReader) text(members []value.JSONMember, name string) (string, error) {
+func (r *geoJSONReader) text(members value.JSONNode, name string) (string, error) {
 	doc, err := r.require(members, name, value.JSONString)
 	if err != nil {
 		return "", err
 	}
-	text, err := value.UnquoteJSON(nil, doc)
-	return string(text), err
-}
-
-// membersOf returns the members of an object or the elements of an array, whichever want says.
-func (r *geoJSONReader) membersOf(doc []byte, want byte) ([]value.JSONMember, error) {
-	if doc[0] != want {
-		return nil, r.errInvalid()
-	}
-	return value.JSONMembers(doc)
+	return string(doc.Text()), nil
 }
 
 // object appends the shape of an object, if it has one.
-func (r *geoJSONReader) object(doc []byte, class objectClass, depth int) error {
-	members, err := r.membersOf(doc, value.JSONObject)
-	if err != nil {
-		return err
+func (r *geoJSONReader) object(members value.JSONNode, class objectClass, depth int) error {
+	if !members.IsObject() {
+		return r.errInvalid()
 	}
 	if err := r.readCRS(members, depth); err != nil {
 		return err
@@ -147,31 +137,27 @@ func (r *geoJSONReader) object(doc []byte, class objectClass, depth int) error {
 	return r.errInvalid()
 }
 
-func (r *geoJSONReader) feature(members []value.JSONMember, depth int) error {
+func (r *geoJSONReader) feature(members value.JSONNode, depth int) error {
 	geometry, err := r.require(members, "geometry", value.JSONObject)
 	if err == nil {
 		_, err = r.require(members, "properties", value.JSONObject)
 	}
-	if err != nil || isJSONNull(geometry) {
+	if err != nil || geometry.IsNull() {
 		return err
 	}
 	return r.object(geometry, geometryObject, depth+1)
 }
 
-func (r *geoJSONReader) collection(members []value.JSONMember, name string, class objectClass, depth int) error {
+func (r *geoJSONReader) collection(members value.JSONNode, name string, class objectClass, depth int) error {
 	doc, err := r.require(members, name, value.JSONArray)
-	if err != nil {
-		return err
-	}
-	elements, err := value.JSONMembers(doc)
 	if err != nil {
 		return err
 	}
 	r.out = appendCount(appendHeader(r.out, Collection), 0)
 	countAt, count := len(r.out)-countLen, uint32(0)
-	for _, e := range elements {
+	for i := range doc.Len() {
 		before := len(r.out)
-		if err := r.object(e.Value, class, depth+1); err != nil {
+		if err := r.object(doc.At(i), class, depth+1); err != nil {
 			return err
 		}
 		if len(r.out) > before {
@@ -183,44 +169,37 @@ func (r *geoJSONReader) collection(members []value.JSONMember, name string, clas
 }
 
 // coordinates appends a shape without its header.
-func (r *geoJSONReader) coordinates(doc []byte, kind Kind) error {
-	elements, err := r.membersOf(doc, value.JSONArray)
-	if err != nil {
-		return err
+func (r *geoJSONReader) coordinates(array value.JSONNode, kind Kind) error {
+	if !array.IsArray() {
+		return r.errInvalid()
 	}
 	if kind == Point {
-		return r.position(elements)
+		return r.position(array)
 	}
-	r.out = appendCount(r.out, len(elements))
-	for _, e := range elements {
+	r.out = appendCount(r.out, array.Len())
+	for i := range array.Len() {
 		if kind >= MultiPoint {
 			r.out = appendHeader(r.out, kind.member())
 		}
-		if err := r.coordinates(e.Value, kind.member()); err != nil {
+		if err := r.coordinates(array.At(i), kind.member()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *geoJSONReader) position(elements []value.JSONMember) error {
-	if len(elements) < 2 {
+func (r *geoJSONReader) position(array value.JSONNode) error {
+	if array.Len() < 2 {
 		return r.errInvalid()
 	}
-	if len(elements) > 2 && !r.DropsDimensions {
+	if array.Len() > 2 && !r.DropsDimensions {
 		return value.Errorf(codeDimensions,
-			"Unsupported number of coordinate dimensions in function %s: Found %d, expected 2", r.function, len(elements))
+			"Unsupported number of coordinate dimensions in function %s: Found %d, expected 2", r.function, array.Len())
 	}
 	var xy [2]float64
 	for i := range xy {
-		switch doc := elements[i].Value; doc[0] {
-		case value.JSONInt64:
-			xy[i] = float64(int64(binary.LittleEndian.Uint64(doc[1:])))
-		case value.JSONUint64:
-			xy[i] = float64(binary.LittleEndian.Uint64(doc[1:]))
-		case value.JSONDouble:
-			xy[i] = math.Float64frombits(binary.LittleEndian.Uint64(doc[1:]))
-		default:
+		var ok bool
+		if xy[i], ok = array.At(i).Number(); !ok {
 			return r.errType("array coordinate", "number")
 		}
 	}
@@ -229,9 +208,9 @@ func (r *geoJSONReader) position(elements []value.JSONMember) error {
 }
 
 // readCRS reads the reference system that an object names. Inner objects must not name another one than the document has.
-func (r *geoJSONReader) readCRS(members []value.JSONMember, depth int) error {
-	crs := findMember(members, "crs")
-	if r.HasSRID || crs == nil || isJSONNull(crs) {
+func (r *geoJSONReader) readCRS(members value.JSONNode, depth int) error {
+	crs, ok := findMember(members, "crs")
+	if r.HasSRID || !ok || crs.IsNull() {
 		return nil
 	}
 	name, err := r.crsName(crs)
@@ -248,23 +227,22 @@ func (r *geoJSONReader) readCRS(members []value.JSONMember, depth int) error {
 	return nil
 }
 
-func (r *geoJSONReader) crsName(crs []byte) (string, error) {
-	members, err := r.membersOf(crs, value.JSONObject)
-	if err != nil {
-		return "", err
-	}
-	kind, err := r.text(members, "type")
-	if err != nil {
-		return "", err
-	}
-	properties, err := r.require(members, "properties", value.JSONObject)
-	if err != nil {
-		return "", err
-	}
-	if members, err = r.membersOf(properties, value.JSONObject); err != nil || !strings.EqualFold(kind, "name") {
+func (r *geoJSONReader) crsName(crs value.JSONNode) (string, error) {
+	if !crs.IsObject() {
 		return "", r.errInvalid()
 	}
-	return r.text(members, "name")
+	kind, err := r.text(crs, "type")
+	if err != nil {
+		return "", err
+	}
+	properties, err := r.require(crs, "properties", value.JSONObject)
+	if err != nil {
+		return "", err
+	}
+	if !properties.IsObject() || !strings.EqualFold(kind, "name") {
+		return "", r.errInvalid()
+	}
+	return r.text(properties, "name")
 }
 
 func sridNamed(name string) (_ uint32, ok bool) {

@@ -69,24 +69,27 @@ func (w *geoJSONWriter) object(members ...value.JSONMember) []byte {
 	return w.keep(value.JSONObjectOf(members))
 }
 
-func (w *geoJSONWriter) numbers(list ...float64) []byte {
-	docs := make([][]byte, len(list))
-	for i, x := range list {
-		if scaled := x * w.unit; isFinite(scaled) {
-			x = math.RoundToEven(scaled) / w.unit
+func (w *geoJSONWriter) numbers(out *value.JSONWriter, list ...float64) byte {
+	return out.Array(len(list), func(i int) byte {
+		if scaled := list[i] * w.unit; isFinite(scaled) {
+			return out.Double(math.RoundToEven(scaled) / w.unit)
 		}
-		docs[i] = value.JSONFromFloat64(x)
-	}
-	return w.keep(value.JSONArrayOf(docs))
+		return out.Double(list[i])
+	})
+}
+
+func (w *geoJSONWriter) build(root func(*value.JSONWriter) byte) []byte {
+	return w.keep(value.BuildJSON(nil, 0, root))
 }
 
 func (w *geoJSONWriter) members(g geom.Geometry) []value.JSONMember {
 	members := []value.JSONMember{textMember("type", g.Type().String())}
 	if lo, hi, ok := g.Envelope().MinMaxXYs(); ok && w.boxes {
-		members = append(members, member("bbox", w.numbers(lo.X, lo.Y, hi.X, hi.Y)))
+		box := w.build(func(out *value.JSONWriter) byte { return w.numbers(out, lo.X, lo.Y, hi.X, hi.Y) })
+		members = append(members, member("bbox", box))
 	}
 	if !g.IsGeometryCollection() {
-		return append(members, member("coordinates", w.coordinates(g)))
+		return append(members, member("coordinates", w.build(func(out *value.JSONWriter) byte { return w.coordinates(out, g) })))
 	}
 	var docs [][]byte
 	for _, part := range partsOf(g) {
@@ -95,18 +98,15 @@ func (w *geoJSONWriter) members(g geom.Geometry) []value.JSONMember {
 	return append(members, member("geometries", w.keep(value.JSONArrayOf(docs))))
 }
 
-func (w *geoJSONWriter) coordinates(g geom.Geometry) []byte {
-	var docs [][]byte
-	if g.IsPoint() || g.IsLineString() {
-		for points, i := g.DumpCoordinates(), 0; i < points.Length(); i++ {
-			docs = append(docs, w.numbers(points.GetXY(i).X, points.GetXY(i).Y))
-		}
+func (w *geoJSONWriter) coordinates(out *value.JSONWriter, g geom.Geometry) byte {
+	if !g.IsPoint() && !g.IsLineString() {
+		parts := partsOf(g)
+		return out.Array(len(parts), func(i int) byte { return w.coordinates(out, parts[i]) })
 	}
+	points := g.DumpCoordinates()
+	position := func(i int) byte { return w.numbers(out, points.GetXY(i).X, points.GetXY(i).Y) }
 	if g.IsPoint() {
-		return docs[0]
+		return position(0)
 	}
-	for _, part := range partsOf(g) {
-		docs = append(docs, w.coordinates(part))
-	}
-	return w.keep(value.JSONArrayOf(docs))
+	return out.Array(points.Length(), position)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/peterstace/simplefeatures/rtree"
 )
 
-// The library cannot be interrupted, and its memory is not accounted for, so the work for one pair of shapes is bounded.
+// The work for one pair of shapes is bounded. An overlay cannot be interrupted.
 const (
 	// maxPairs bounds the product of the numbers of points. Some algorithms compare all pairs.
 	maxPairs = 1 << 30
@@ -63,7 +63,9 @@ func shapesOf(a, b Value) (g, h geom.Geometry, err error) {
 // overflow or vanish at extreme magnitudes.
 func scaledShapes(a, b Value) (g, h geom.Geometry, exponent int, err error) {
 	const safeExponent = 200
-	g, h, err = shapesOf(a, b)
+	if g, h, err = shapesOf(a, b); err == nil {
+		err = a.budget.reserve((a.points + b.points) * indexBytes)
+	}
 	_, e := math.Frexp(max(a.bounds.magnitude(), b.bounds.magnitude()))
 	if err != nil || e >= -safeExponent && e <= safeExponent {
 		return g, h, 0, err
@@ -88,11 +90,14 @@ func Distance(a, b Value) (_ float64, err error) {
 	}
 	var distance float64
 	ok := true
-	if g.IsPoint() && h.IsPoint() { // the library would build an R-tree
+	switch {
+	case g.IsPoint() && h.IsPoint(): // the library would build an R-tree
 		p, _ := g.MustAsPoint().XY()
 		q, _ := h.MustAsPoint().XY()
 		distance = p.Sub(q).Length()
-	} else {
+	case a.points*b.points > wholePairsMax:
+		distance, ok = outlineOf(g).distance(outlineOf(h), a.budget)
+	default:
 		distance, ok = geom.Distance(g, h)
 	}
 	if distance = math.Ldexp(distance, exponent); !ok || !isFinite(distance) {
@@ -108,6 +113,9 @@ func Intersects(a, b Value) (_ bool, err error) {
 	}
 	defer a.function.recoverInvalid(&err)
 	g, h, _, err := scaledShapes(a, b)
+	if err == nil && a.points*b.points > wholePairsMax {
+		return outlineOf(g).intersects(outlineOf(h), a.budget), nil
+	}
 	return err == nil && geom.Intersects(g, h), err
 }
 
@@ -125,9 +133,14 @@ func Contains(a, b Value) (_ bool, err error) {
 	case err != nil:
 		return false, err
 	case a.Kind() != Collection && (b.Kind() == Point || b.Kind() == MultiPoint):
-		return containsPoints(g, a.boundary(g), h), nil
-	case !fitsOverlay(a.points+b.points, g, h):
+		return a.containsPoints(g, h), nil
+	}
+	size := overlaySize(a.points+b.points, g, h)
+	if size > maxOverlay {
 		return false, a.function.errUnsupported("of shapes with more than %d segments and crossings", maxOverlay)
+	}
+	if err := a.budget.reserve(size * overlayBytes); err != nil {
+		return false, err
 	}
 	if g, err = a.forOverlay(g); err != nil {
 		return false, err
@@ -138,14 +151,15 @@ func Contains(a, b Value) (_ bool, err error) {
 	return geom.Contains(g, h)
 }
 
-// containsPoints is geom.Contains for points, without the cost of an overlay.
-func containsPoints(g, boundary, points geom.Geometry) bool {
+// containsPoints is geom.Contains for points, without the cost of an overlay. g is the shape of v.
+func (v Value) containsPoints(g, points geom.Geometry) bool {
+	boundary := v.boundary(g)
 	if points.IsPoint() {
 		return geom.Intersects(g, points) && !geom.Intersects(boundary, points)
 	}
 	inInterior := false
 	for _, p := range points.Dump() {
-		if !geom.Intersects(g, p) {
+		if !v.budget.spend(v.points) || !geom.Intersects(g, p) {
 			return false
 		}
 		inInterior = inInterior || !geom.Intersects(boundary, p)
@@ -178,10 +192,10 @@ func (v Value) forOverlay(g geom.Geometry) (geom.Geometry, error) {
 	return g, nil
 }
 
-// fitsOverlay reports whether shapes with so many points in all stay within maxOverlay.
-func fitsOverlay(points int, shapes ...geom.Geometry) bool {
+// overlaySize counts the points of shapes, and unless they are few the pairs of segments that may cross. It stops above maxOverlay.
+func overlaySize(points int, shapes ...geom.Geometry) int {
 	if points*points <= maxOverlay || points > maxOverlay {
-		return points <= maxOverlay
+		return points
 	}
 	var boxes []rtree.Box
 	var items []rtree.BulkItem
@@ -203,10 +217,10 @@ func fitsOverlay(points int, shapes ...geom.Geometry) bool {
 			return nil
 		}
 		if tree.RangeSearch(box, count) != nil {
-			return false
+			break
 		}
 	}
-	return true
+	return size
 }
 
 // eachSegment visits the edges of all lines and rings of g.

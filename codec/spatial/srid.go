@@ -119,6 +119,7 @@ func swapXY(g geom.Geometry) geom.Geometry {
 
 // Input describes the WKT or WKB that a function reads.
 type Input struct {
+	Budget  *Budget
 	Kind    Kind // that the function demands
 	SRID    uint32
 	Options string // for the axis order

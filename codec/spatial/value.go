@@ -25,7 +25,9 @@ type Value struct {
 	data     []byte
 	bounds   Box // of the coordinates
 	points   int // including members
+	members  int // the shapes and rings
 	function Function
+	budget   *Budget
 	cache    *cache // nil unless Cached has returned the value
 }
 
@@ -45,7 +47,7 @@ func Parse(data []byte) (_ Value, ok bool) {
 	if !s.shape(Any, 0) || len(s.rest) > 0 || s.sawBigEndian {
 		return Value{}, false
 	}
-	return Value{data: data, bounds: s.bounds, points: s.points}, true
+	return Value{data: data, bounds: s.bounds, points: s.points, members: s.members}, true
 }
 
 // Parse is Parse for an argument of f. The methods of the value report their errors for f.
@@ -85,6 +87,9 @@ func (v Value) shape() (geom.Geometry, error) {
 	case v.Kind() == Point:
 		return geom.XY{X: v.bounds.MinX, Y: v.bounds.MinY}.AsPoint().AsGeometry(), nil
 	}
+	if err := v.budget.reserve(decodedBytes(v.points, v.members)); err != nil {
+		return geom.Geometry{}, err
+	}
 	g, err := geom.UnmarshalWKB(v.data[sridLen:], geom.NoValidate{})
 	if err != nil {
 		return g, v.function.errInvalid()
@@ -106,7 +111,7 @@ func (f Function) construct(data []byte) (Value, error) {
 	if !s.shape(Any, 0) || s.sawOpenRing {
 		return Value{}, f.errInvalid()
 	}
-	return Value{data: data, bounds: s.bounds, points: s.points, function: f}, nil
+	return Value{data: data, bounds: s.bounds, points: s.points, members: s.members, function: f}, nil
 }
 
 // scanner checks WKB. Its time is linear in the input, whatever the counts in it say.
@@ -115,6 +120,7 @@ type scanner struct {
 	bigEndian bool // of the current shape
 	bounds    Box
 	points    int
+	members   int
 
 	sawBigEndian, sawOpenRing bool
 }
@@ -127,6 +133,7 @@ func (s *scanner) shape(want Kind, depth int) bool {
 	s.bigEndian, s.rest = s.rest[0] == 0, s.rest[1:]
 	s.sawBigEndian = s.sawBigEndian || s.bigEndian
 	kind := Kind(s.uint32())
+	s.members++
 	switch {
 	case kind == Any || kind > Collection || !want.Includes(kind):
 		return false
@@ -153,6 +160,9 @@ func (s *scanner) line(isRing bool) bool {
 		return false
 	}
 	n := s.uint32()
+	if isRing {
+		s.members++
+	}
 	var first, last geom.XY
 	for i := range n {
 		var ok bool

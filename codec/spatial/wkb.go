@@ -11,6 +11,9 @@ func (f Function) FromWKB(wkb []byte, in Input) ([]byte, error) {
 	if s.points > maxPoints {
 		return nil, f.errTooLarge()
 	}
+	if err := in.Budget.reserve(decodedBytes(s.points, s.members)); err != nil {
+		return nil, err
+	}
 	g, err := geom.UnmarshalWKB(wkb, geom.NoValidate{})
 	if err != nil {
 		return nil, f.errInvalid()

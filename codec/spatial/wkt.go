@@ -11,12 +11,20 @@ import (
 
 // FromWKT returns the value of a well-known text.
 func (f Function) FromWKT(text []byte, in Input) ([]byte, error) {
-	if bytes.Count(text, []byte(",")) >= maxPoints {
+	commas := bytes.Count(text, []byte(","))
+	if commas >= maxPoints {
 		return nil, f.errTooLarge()
 	}
 	standard, ok := standardWKT(text)
 	if !ok {
 		return nil, f.errInvalid()
+	}
+	members := strings.Count(standard, "(")
+	if strings.Contains(standard, "MULTIPOINT") { // its members need no parentheses
+		members = max(members, commas)
+	}
+	if err := in.Budget.reserve(decodedBytes(commas, members)); err != nil {
+		return nil, err
 	}
 	g, err := geom.UnmarshalWKT(standard, geom.NoValidate{})
 	if err != nil {

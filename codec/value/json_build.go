@@ -2,46 +2,30 @@ package value
 
 import (
 	"bytes"
-	"encoding/binary"
 	"math"
 	"slices"
 )
 
 // JSONArrayOf makes an array of binary values.
-func JSONArrayOf(elems [][]byte) ([]byte, error) { return appendJSON(nil, JSONArray, nil, elems) }
+func JSONArrayOf(elems [][]byte) ([]byte, error) { return layOutJSON(JSONArray, nil, elems) }
 
 // JSONMember is a key of an object and its binary value.
 type JSONMember struct{ Key, Value []byte }
 
 // JSONObjectOf makes an object. Of equal keys the last one counts; members is sorted in place.
-func JSONObjectOf(members []JSONMember) ([]byte, error) { return new(jsonBuilder).object(nil, members) }
-
-// jsonBuilder makes containers, and keeps its memory.
-type jsonBuilder struct{ keys, elems [][]byte }
-
-// object appends one; see JSONObjectOf.
-func (b *jsonBuilder) object(dst []byte, members []JSONMember) ([]byte, error) {
+func JSONObjectOf(members []JSONMember) ([]byte, error) {
 	slices.SortStableFunc(members, func(a, b JSONMember) int { return bytes.Compare(a.Key, b.Key) })
-	b.keys, b.elems = slices.Grow(b.keys[:0], len(members)), slices.Grow(b.elems[:0], len(members))
+	keys, elems := make([][]byte, 0, len(members)), make([][]byte, 0, len(members))
 	for i, m := range members {
 		if len(m.Key) > math.MaxUint16 {
-			return nil, Errorf(CodeJSONKeyTooBig, "The JSON object contains a key name that is too long.")
+			return nil, errJSONKeyTooBig
 		}
 		if i+1 < len(members) && bytes.Equal(m.Key, members[i+1].Key) {
 			continue
 		}
-		b.keys, b.elems = append(b.keys, m.Key), append(b.elems, m.Value)
+		keys, elems = append(keys, m.Key), append(elems, m.Value)
 	}
-	return appendJSON(dst, JSONObject, b.keys, b.elems)
-}
-
-// array appends one of the values.
-func (b *jsonBuilder) array(dst []byte, members []JSONMember) ([]byte, error) {
-	b.elems = slices.Grow(b.elems[:0], len(members))
-	for _, m := range members {
-		b.elems = append(b.elems, m.Value)
-	}
-	return appendJSON(dst, JSONArray, nil, b.elems)
+	return layOutJSON(JSONObject, keys, elems)
 }
 
 // JSONMembers are the elements of an array, without keys, or the members of an object, in copies of their own.
@@ -83,10 +67,9 @@ const (
 	CodeJSONValueTooBig = 3150
 )
 
-// appendJSON lays out a container; see jsonValue.
-func appendJSON(dst []byte, typ byte, keys, elems [][]byte) ([]byte, error) {
-	at := jsonHeader + len(keys)*jsonKeyEntry + len(elems)*jsonValueEntry
-	size := at
+// layOutJSON makes a container of documents.
+func layOutJSON(typ byte, keys, elems [][]byte) ([]byte, error) {
+	size := jsonHeader + len(keys)*jsonKeyEntry + len(elems)*jsonValueEntry
 	for _, k := range keys {
 		size += len(k)
 	}
@@ -101,34 +84,9 @@ func appendJSON(dst []byte, typ byte, keys, elems [][]byte) ([]byte, error) {
 	if size > math.MaxUint32 {
 		return nil, Errorf(CodeJSONValueTooBig, "The JSON value is too big to be stored in a JSON column.")
 	}
-	out := append(slices.Grow(dst, size+1), typ)
-	out = binary.LittleEndian.AppendUint32(out, uint32(len(elems)))
-	out = binary.LittleEndian.AppendUint32(out, uint32(size))
-	for _, k := range keys {
-		out = binary.LittleEndian.AppendUint32(out, uint32(at))
-		out = binary.LittleEndian.AppendUint16(out, uint16(len(k)))
-		at += len(k)
-	}
-	return appendElements(out, at, keys, elems), nil
-}
-
-func appendElements(out []byte, at int, keys, elems [][]byte) []byte {
-	for _, e := range elems {
-		out = append(out, e[0])
-		if e[0] == JSONLiteral {
-			out = append(out, e[1], 0, 0, 0)
-			continue
-		}
-		out = binary.LittleEndian.AppendUint32(out, uint32(at))
-		at += len(e) - 1
-	}
-	for _, k := range keys {
-		out = append(out, k...)
-	}
-	for _, e := range elems {
-		if e[0] != JSONLiteral {
-			out = append(out, e[1:]...)
-		}
-	}
-	return out
+	w := JSONWriter{out: append(make([]byte, 0, size+2), typ), limit: math.MaxInt} // a literal takes a byte until it is inlined
+	w.container(typ, len(keys), len(elems), func(i int) []byte { return keys[i] }, func(i int) byte {
+		return w.raw(elems[i][0], elems[i][1:])
+	})
+	return w.out, w.err
 }

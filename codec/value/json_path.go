@@ -191,22 +191,50 @@ func ExtractJSON(bin []byte, paths ...*JSONPath) (out []byte, ok bool, err error
 	if err != nil {
 		return nil, false, err
 	}
-	m := pathMatcher{budget: maxPathMatches}
-	wrap := len(paths) > 1
+	var found []jsonValue
+	m := pathMatcher{budget: maxPathMatches, visit: func(v jsonValue) { found = append(found, v) }}
 	for _, p := range paths {
-		wrap = wrap || p.wildcard
 		if err := m.matchPath(root, p); err != nil {
 			return nil, false, err
 		}
 	}
-	if len(m.found) == 0 {
+	switch {
+	case len(found) == 0:
 		return nil, false, nil
+	case len(paths) == 1 && !paths[0].wildcard:
+		out, err = found[0].appendTo(nil)
+	default:
+		out, err = arrayOfValues(found)
 	}
-	if !wrap {
-		return m.found[0], true, nil
-	}
-	out, err = JSONArrayOf(m.found)
 	return out, err == nil, err
+}
+
+// arrayOfValues makes an array of values that have not been validated.
+func arrayOfValues(values []jsonValue) ([]byte, error) {
+	size := 1 + jsonHeader
+	for i, v := range values {
+		body, err := v.body()
+		if err != nil {
+			return nil, err
+		}
+		values[i].data, size = body, size+jsonValueEntry+len(body)
+	}
+	if size > MaxResultBytes {
+		return nil, errJSONTooLarge
+	}
+	return BuildJSON(nil, size, func(w *JSONWriter) byte {
+		return w.Array(len(values), func(i int) byte { return w.raw(values[i].typeByte(), values[i].data) })
+	})
+}
+
+// HasJSONPath reports whether ExtractJSON finds something at a path.
+func HasJSONPath(bin []byte, path *JSONPath) (found bool, err error) {
+	root, err := openJSON(bin)
+	if err == nil {
+		m := pathMatcher{budget: maxPathMatches, visit: func(jsonValue) { found = true }}
+		err = m.matchPath(root, path)
+	}
+	return found, err
 }
 
 // AppendJSONAt appends the value at a path without wildcards, as JSON_EXTRACT gives it; ok is false where nothing is there.
@@ -290,28 +318,45 @@ func (v jsonValue) cell(at jsonIndex) (_ jsonValue, ok bool, err error) {
 const maxPathMatches = 1 << 20
 
 type pathMatcher struct {
-	found  [][]byte
+	visit  func(jsonValue)
 	budget int
-	// literal: cells match only in arrays, and places are collected.
+	// literal is set if cells match only in arrays. place then leads to the current value.
 	literal bool
-	places  [][]byte        // the paths of found, without wildcards
-	at      []byte          // the path of the current value; nil if it is not needed
-	seen    map[string]bool // the paths of found; nil if no value can be found twice
+	place   JSONPlace
+	seen    map[int]bool // the IDs of the visited values; nil if no value can be found twice
 }
 
-// PlacesInJSON returns the values at a path, and their canonical paths. Unlike in ExtractJSON, [0] matches only in an array.
-func PlacesInJSON(bin []byte, path *JSONPath) (places, found [][]byte, err error) {
-	root, err := openJSON(bin)
-	if err != nil {
-		return nil, nil, err
+// JSONPlace leads from the root of a document to one of its values.
+type JSONPlace []JSONStep
+
+// JSONStep names an element of a container.
+type JSONStep struct {
+	Parent JSONNode
+	Index  int
+}
+
+// AppendPath appends the canonical path of the place.
+func (p JSONPlace) AppendPath(dst []byte) []byte {
+	dst = append(dst, '$')
+	for _, step := range p {
+		if step.Parent.IsObject() {
+			dst = appendJSONKey(append(dst, '.'), step.Parent.Key(step.Index))
+		} else {
+			dst = append(strconv.AppendInt(append(dst, '['), int64(step.Index), 10), ']')
+		}
 	}
-	m := pathMatcher{budget: maxPathMatches, literal: true}
-	err = m.matchPath(root, path)
-	return m.places, m.found, err
+	return dst
 }
 
-// AppendJSONKey appends a member's name as paths have it: in quotes unless it is an identifier.
-func AppendJSONKey(dst, key []byte) []byte {
+// EachAt visits the values at a path. The place is valid during the call. Unlike in ExtractJSON, [0] matches only in an array.
+func (n JSONNode) EachAt(path *JSONPath, visit func(JSONPlace, JSONNode)) error {
+	m := pathMatcher{budget: maxPathMatches, literal: true}
+	m.visit = func(v jsonValue) { visit(m.place, JSONNode{v}) }
+	return m.matchPath(n.v, path)
+}
+
+// appendJSONKey appends a member's name as paths have it: in quotes unless it is an identifier.
+func appendJSONKey(dst, key []byte) []byte {
 	for k, c := range key {
 		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' || c == '$' || c >= 0x80
 		if !letter && (k == 0 || !isDigit(c)) {
@@ -324,30 +369,22 @@ func AppendJSONKey(dst, key []byte) []byte {
 	return append(dst, key...)
 }
 
-// matchPath adds the values at a path, each once.
+// matchPath visits the values at a path, each once.
 func (m *pathMatcher) matchPath(root jsonValue, p *JSONPath) error {
-	m.at, m.seen = nil, nil
-	if p.mayRepeat() {
-		m.seen = map[string]bool{}
-	}
-	if m.literal || m.seen != nil {
-		m.at = []byte{'$'}
+	if m.seen = nil; p.mayRepeat() {
+		m.seen = map[int]bool{}
 	}
 	return m.match(root, p.legs, 1)
 }
 
-func (m *pathMatcher) add(v jsonValue) error {
+func (m *pathMatcher) add(v jsonValue) {
 	if m.seen != nil {
-		if m.seen[string(m.at)] {
-			return nil
+		if m.seen[v.id()] {
+			return
 		}
-		m.seen[string(m.at)] = true
+		m.seen[v.id()] = true
 	}
-	b, err := v.appendTo(nil)
-	if m.found = append(m.found, b); m.literal {
-		m.places = append(m.places, bytes.Clone(m.at))
-	}
-	return err
+	m.visit(v)
 }
 
 func (m *pathMatcher) match(v jsonValue, legs []jsonLeg, depth int) error {
@@ -358,7 +395,8 @@ func (m *pathMatcher) match(v jsonValue, legs []jsonLeg, depth int) error {
 		return Errorf(CodeInvalidJSONPath, "Invalid JSON path expression. It visits too many values.")
 	}
 	if len(legs) == 0 {
-		return m.add(v)
+		m.add(v)
+		return nil
 	}
 	leg, rest := &legs[0], legs[1:]
 	switch leg.kind {
@@ -391,11 +429,11 @@ func (m *pathMatcher) each(v jsonValue, typ byte, rest []jsonLeg, depth int) err
 }
 
 func (m *pathMatcher) span(v jsonValue, from, to, n int, rest []jsonLeg, depth int) error {
-	above := len(m.at)
+	above := len(m.place)
 	for i := from; i < to; i++ {
 		e, err := v.at(i, n)
-		if err == nil && m.at != nil {
-			err = m.enter(v, i, above)
+		if m.literal {
+			m.place = append(m.place[:above], JSONStep{JSONNode{v}, i})
 		}
 		if err == nil {
 			err = m.match(e, rest, depth+1)
@@ -404,19 +442,8 @@ func (m *pathMatcher) span(v jsonValue, from, to, n int, rest []jsonLeg, depth i
 			return err
 		}
 	}
-	m.at = m.at[:above]
+	m.place = m.place[:above]
 	return nil
-}
-
-// enter adds element i of v to the path, whose first bytes, above, are that of v.
-func (m *pathMatcher) enter(v jsonValue, i, above int) error {
-	if v.typ == JSONArray {
-		m.at = append(strconv.AppendInt(append(m.at[:above], '['), int64(i), 10), ']')
-		return nil
-	}
-	key, err := v.key(i)
-	m.at = AppendJSONKey(append(m.at[:above], '.'), key)
-	return err
 }
 
 func (m *pathMatcher) member(v jsonValue, key []byte, rest []jsonLeg, depth int) error {

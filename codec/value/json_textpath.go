@@ -33,11 +33,8 @@ func AppendJSONTextAt(dst, text []byte, path *JSONPath) (_ []byte, ok bool, err 
 	if out, ok := appendPlainScalar(dst, text[f.found:]); ok {
 		return out, true, nil
 	}
-	r := jsonReader{jsonParser: jsonParser{s: text, i: f.found}, out: dst}
-	if err := r.value(1); err != nil {
-		return dst, false, err
-	}
-	return r.out, true, nil
+	out, err := appendJSONOfText(dst, text[f.found:], func(r *jsonReader) (byte, error) { return r.value(1) })
+	return out, err == nil, err
 }
 
 // appendPlainScalar converts the valid value at the start of s if it is a short, non-negative integer or a plain string.

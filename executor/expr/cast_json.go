@@ -56,11 +56,13 @@ func castStringAsJSON(f *frame, i int) error {
 	s := f.a[0].str(i)
 	switch {
 	case f.expr.FieldType.Flag&column.FlagParseToJSON != 0:
-		doc, err := value.ParseJSON(s)
+		out, err := value.AppendParsedJSON(f.out.data, s)
 		if err != nil {
 			return f.ctx.invalidArgument(err)
 		}
-		return f.put(i, doc)
+		f.out.data = out
+		f.out.end(i)
+		return nil
 	case isBinaryType(f.args[0]) && f.args[0].Tp == column.TypeVarString: // in MySQL's JSON, that type code means text
 		return f.put(i, value.JSONFromOpaque(column.TypeVarchar, s))
 	case isBinaryType(f.args[0]):

@@ -32,12 +32,21 @@ type Context struct {
 	Random func() uint64
 	// Err is what ended the query, nil before: its context's. Functions of many or long strings ask it; nil: there is no end.
 	Err func() error
+	// Memory is charged while a call holds much more memory than its arguments take; nil: there is no limit.
+	Memory Account
 	// Session is what functions with effects act on; nil on a store.
 	Session Session
 	// Wasm runs WebAssembly functions; nil: calling one fails.
 	Wasm *wasm.Env
 	// DisabledRules are the optimizer rules of an optimization.Set. Its fast paths are part of Flags.
 	DisabledRules optimization.Rules
+}
+
+// Account is the memory of a statement: *executor.Memory.
+type Account interface {
+	// Grow charges n bytes, or fails with error 8175.
+	Grow(n int64) error
+	Shrink(n int64)
 }
 
 // Settings are the values of a Context for which expressions and plans are compiled. They can be compared with ==.

@@ -18,9 +18,10 @@ import (
 // excludes more line terminators. On ASCII text, Go's own classes are equivalent and much faster; wide is false when the
 // translation is for such text.
 type icuPattern struct {
-	text string
-	wide bool
-	out  strings.Builder
+	text  string
+	wide  bool
+	out   strings.Builder
+	meter *workMeter // nil: translations and searches have no limits
 	// backtrack is set if the pattern uses a feature that only the backtracking engine supports.
 	backtrack bool
 	// dollar is set if the pattern has a $, which also matches before a final line terminator.
@@ -251,7 +252,8 @@ func (p *icuPattern) set(i, depth int) (text string, n int, err error) {
 	if not {
 		at++
 	}
-	members, op := "", "" // the members so far, and the operator that awaits its right operand
+	var list []byte // the members so far
+	op := ""        // the operator that awaits its right operand
 	for first := at; at < len(p.text); {
 		if p.text[at] == ']' && at > first {
 			break
@@ -265,18 +267,22 @@ func (p *icuPattern) set(i, depth int) (text string, n int, err error) {
 			return "", 0, err
 		}
 		if op != "" || strings.HasPrefix(part, "^") {
-			if members, err = combineSets(members, op, part); err != nil {
+			if part, err = combineSets(string(list), op, part); err != nil {
 				return "", 0, err
 			}
-			op = ""
-		} else {
-			members += part
+			const stepsPerByte = 256
+			if !p.meter.spend(stepsPerByte*(len(list)+len(part))) || !p.meter.reserve(len(part)) { // a class can become kilobytes
+				return "", 0, p.meter.err
+			}
+			list, op = list[:0], ""
 		}
+		list = append(list, part...)
 		at += n
 	}
 	if at >= len(p.text) {
 		return "", 0, errBadSet()
 	}
+	members := string(list)
 	switch others, inverted := strings.CutPrefix(members, "^"); {
 	case not && inverted:
 		members = others

@@ -25,7 +25,7 @@ func TestRegexpAcceptsICUSyntax(t *testing.T) {
 		{`\p{script=Greek}+`, "aβγ", "βγ"}, {`[\p{L}--[a-z]]`, "aé", "é"},
 		{`[]a]+`, "]a", "]a"}, {`[a\]]+`, "a]", "a]"}, {`a{2}`, "aaa", "aa"}, {`[&]`, "&", "&"},
 	} {
-		p, err := compilePattern(c.pattern, "")
+		p, err := compilePattern(c.pattern, "", nil)
 		require.NoError(t, err, c.pattern)
 		at, err := p.find([]byte(c.text), 0)
 		require.NoError(t, err, c.pattern)
@@ -36,7 +36,7 @@ func TestRegexpAcceptsICUSyntax(t *testing.T) {
 		require.Equal(t, c.want, got, "%s in %q", c.pattern, c.text)
 	}
 	for _, bad := range []string{`a++`, `\X`, `\N{DIGIT ONE}`, `[a`, `(`, `\`, `[[:alpha:]`} {
-		_, err := compilePattern(bad, "")
+		_, err := compilePattern(bad, "", nil)
 		require.Error(t, err, bad)
 	}
 }
@@ -44,7 +44,7 @@ func TestRegexpAcceptsICUSyntax(t *testing.T) {
 // In a search that starts in the middle of a text, ^, \b and lookbehind still see the preceding characters.
 func TestRegexpSearchKeepsContext(t *testing.T) {
 	for pattern, text := range map[string]string{`^a`: "aaa", `\ba`: "aab", `(?<!a)a`: "aaa"} {
-		p, err := compilePattern(pattern, "")
+		p, err := compilePattern(pattern, "", nil)
 		require.NoError(t, err)
 		at, err := p.find([]byte(text), 1)
 		require.NoError(t, err)
@@ -55,7 +55,7 @@ func TestRegexpSearchKeepsContext(t *testing.T) {
 // The set that replaces the separator of phrases for ASCII text has the same ASCII members, with and without case folding.
 func TestASCIISeparator(t *testing.T) {
 	for _, flags := range []string{"", "i"} {
-		p, err := compilePattern(phraseSeparator, flags)
+		p, err := compilePattern(phraseSeparator, flags, nil)
 		require.NoError(t, err)
 		require.NotContains(t, p.plain.fast.String(), `\p`)
 		want := regexp.MustCompile(p.withFlags(phraseSeparator))
@@ -69,11 +69,11 @@ func TestASCIISeparator(t *testing.T) {
 
 // Other sets keep their Unicode properties.
 func TestPropertiesInSets(t *testing.T) {
-	p, err := compilePattern(`[[^\p{L}]]`, "i")
+	p, err := compilePattern(`[[^\p{L}]]`, "i", nil)
 	require.NoError(t, err)
 	got, err := p.matches([]byte("k"))
 	require.NoError(t, err)
 	require.False(t, got)
-	_, err = compilePattern(`[+-\p{N}]`, "")
+	_, err = compilePattern(`[+-\p{N}]`, "", nil)
 	require.Error(t, err)
 }

@@ -2,10 +2,10 @@ package expr
 
 import (
 	"bytes"
-	"errors"
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -116,8 +116,7 @@ func jsonTypeRow(f *frame, i int) error {
 }
 
 func jsonValidRow(f *frame, i int) error {
-	_, err := value.ParseJSON(f.a[0].str(i))
-	f.out.setBool(i, err == nil)
+	f.out.setBool(i, value.CheckJSON(f.a[0].str(i)) == nil)
 	return nil
 }
 
@@ -161,125 +160,101 @@ func jsonLengthRow(f *frame, i int) error {
 	return err
 }
 
+var jsonNull = value.JSONNull()
+
+// jsonArg returns the root of argument k. SQL's NULL is JSON's.
+func (f *frame) jsonArg(k, i int) (value.JSONNode, error) {
+	if f.a[k].null(i) {
+		return value.ReadJSON(jsonNull)
+	}
+	return value.ReadJSON(f.a[k].str(i))
+}
+
+// jsonArgs returns the roots of all arguments.
+func (f *frame) jsonArgs(i int) (docs []value.JSONNode, err error) {
+	docs, meter := make([]value.JSONNode, len(f.a)), workMeter{ctx: f.ctx}
+	for k := range docs {
+		if docs[k], err = f.jsonArg(k, i); err != nil {
+			return nil, err
+		}
+		if !meter.spend(docs[k].Size()) {
+			return nil, meter.finish()
+		}
+	}
+	return docs, nil
+}
+
+// argBytes returns the size of the strings and documents among the arguments.
+func (f *frame) argBytes(i int) (n int) {
+	for _, a := range f.a {
+		if a.kind == column.Bytes && !a.null(i) {
+			n += len(a.str(i))
+		}
+	}
+	return n
+}
+
+// putJSON stores the document that root writes, which has about size bytes.
+func (f *frame) putJSON(i, size int, root func(*value.JSONWriter) byte) (err error) {
+	f.out.data, err = value.BuildJSON(f.out.data, size, root)
+	f.out.end(i)
+	return err
+}
+
+// putJSONOfArgs is putJSON for a document that consists of the arguments.
+func (f *frame) putJSONOfArgs(i int, root func(*value.JSONWriter) byte) error {
+	const entryBytes = 32 // more than the entries of an argument, and the header of an array around it
+	return f.putJSON(i, f.argBytes(i)+entryBytes*len(f.a), root)
+}
+
 func jsonDepthRow(f *frame, i int) error {
-	t, err := f.treeAt(0, i)
+	doc, err := f.jsonArg(0, i)
 	if err != nil {
 		return err
 	}
-	return f.setInt(i, t.depth())
+	return f.setInt(i, jsonDepth(doc))
 }
 
-// objectAt returns the value whose keys JSON_KEYS lists, or nil. In its path, a cell matches only in an array.
-func (f *frame) objectAt(i int) (*jsonTree, error) {
-	if len(f.a) == 1 {
-		return f.treeAt(0, i)
+func jsonDepth(n value.JSONNode) int {
+	deepest := 0
+	for k := range n.Len() {
+		deepest = max(deepest, jsonDepth(n.At(k)))
+	}
+	return deepest + 1
+}
+
+// objectAt returns the value whose keys JSON_KEYS lists, or the zero node. In its path, a cell matches only in an array.
+func (f *frame) objectAt(i int) (found value.JSONNode, err error) {
+	doc, err := f.jsonArg(0, i)
+	if err != nil || len(f.a) == 1 {
+		return doc, err
 	}
 	path, err := f.definitePath(1, i)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = doc.EachAt(path, func(_ value.JSONPlace, n value.JSONNode) { found = n })
 	}
-	_, found, err := value.PlacesInJSON(f.a[0].str(i), path)
-	if err != nil || len(found) == 0 {
-		return nil, err
-	}
-	return readJSON(found[0])
+	return found, err
 }
 
 func jsonKeysRow(f *frame, i int) error {
-	t, err := f.objectAt(i)
+	object, err := f.objectAt(i)
 	if err != nil {
 		return err
 	}
-	if t == nil || !t.isObject() {
+	if !object.IsObject() {
 		return f.setNull(i)
 	}
-	keys := make([][]byte, len(t.keys))
-	for k, key := range t.keys {
-		keys[k] = value.JSONFromString(key)
-	}
-	out, err := value.JSONArrayOf(keys)
-	if err != nil {
-		return err
-	}
-	return f.put(i, out)
-}
-
-func jsonContainsRow(f *frame, i int) error {
-	doc, ok, err := f.docAt(2, i)
-	if err != nil || !ok {
-		f.out.setNull(i)
-		return err
-	}
-	t, errT := readJSON(doc)
-	o, errO := f.treeAt(1, i)
-	if err := errors.Join(errT, errO); err != nil {
-		return err
-	}
-	f.out.setBool(i, t.contains(o))
-	return nil
-}
-
-func jsonMemberOfRow(f *frame, i int) error {
-	v, errV := f.treeAt(0, i)
-	t, errT := f.treeAt(1, i)
-	if err := errors.Join(errV, errT); err != nil {
-		return err
-	}
-	found := !t.isArray() && t.equals(v)
-	for _, e := range t.elems {
-		found = found || t.isArray() && e.equals(v)
-	}
-	f.out.setBool(i, found)
-	return nil
+	return f.putJSON(i, 0, func(w *value.JSONWriter) byte {
+		return w.Array(object.Len(), func(k int) byte { return w.Text(object.Key(k)) })
+	})
 }
 
 func jsonArrayRow(f *frame, i int) error {
-	t := &jsonTree{kind: value.JSONArray}
-	for k := range f.a {
-		e, err := f.treeAt(k, i)
-		if err != nil {
-			return err
-		}
-		t.elems = append(t.elems, e)
-	}
-	return f.putTree(i, t)
-}
-
-func jsonMergeRow(f *frame, i int) error {
-	t, err := f.treeAt(0, i)
-	for k := 1; k < len(f.a) && err == nil; k++ {
-		var o *jsonTree
-		if o, err = f.treeAt(k, i); err == nil {
-			t = mergeTrees(t, o)
-		}
-	}
+	docs, err := f.jsonArgs(i)
 	if err != nil {
 		return err
 	}
-	return f.putTree(i, t)
-}
-
-// jsonPatchRow: a NULL argument makes the result NULL, unless a later one, not being an object, replaces all before it.
-func jsonPatchRow(f *frame, i int) error {
-	var t *jsonTree
-	for k := range f.a {
-		if f.a[k].null(i) {
-			t = nil
-			continue
-		}
-		patch, err := f.treeAt(k, i)
-		if err != nil {
-			return err
-		}
-		switch {
-		case k == 0 || !patch.isObject():
-			t = patch
-		case t != nil:
-			t = patchTree(t, patch)
-		}
-	}
-	if t == nil {
-		return f.setNull(i)
-	}
-	return f.putTree(i, t)
+	return f.putJSONOfArgs(i, func(w *value.JSONWriter) byte {
+		return w.Array(len(docs), func(k int) byte { return w.Copy(docs[k]) })
+	})
 }

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -126,11 +127,13 @@ func (s jsonStep) in(n int) int {
 func (t *jsonTree) find(s jsonStep) int {
 	switch {
 	case s.isCell && t.isArray():
-		if at := s.in(len(t.elems)); at >= 0 && at < len(t.elems) {
+		if at := s.in(t.len()); at >= 0 && at < t.len() {
 			return at
 		}
 	case !s.isCell && t.isObject():
-		return t.member(s.key)
+		if at, found := t.search(s.key); found {
+			return at
+		}
 	}
 	return -1
 }
@@ -145,7 +148,7 @@ func (t *jsonTree) change(path []jsonStep, v *jsonTree, insert, replace bool) *j
 	}
 	step := path[0]
 	if at := t.find(step); at >= 0 {
-		t.elems[at] = t.elems[at].change(path[1:], v, insert, replace)
+		t.replace(at, t.child(at).change(path[1:], v, insert, replace))
 		return t
 	}
 	if step.isCell && !t.isArray() && step.in(1) == 0 { // a scalar is an array of itself
@@ -156,19 +159,16 @@ func (t *jsonTree) change(path []jsonStep, v *jsonTree, insert, replace bool) *j
 	}
 	switch {
 	case !step.isCell && t.isObject():
-		t.set(step.key, v)
+		at, _ := t.search(step.key)
+		t.insert(at, step.key, v)
+	case step.isCell && t.isArray() && step.in(t.len()) < 0:
+		t.insert(0, nil, v)
 	case step.isCell && t.isArray():
-		if step.in(len(t.elems)) < 0 {
-			t.elems = append([]*jsonTree{v}, t.elems...)
-		} else {
-			t.elems = append(t.elems, v)
-		}
+		t.insert(t.len(), nil, v)
+	case step.isCell && step.in(1) < 0:
+		return jsonPair(v, t)
 	case step.isCell:
-		pair := []*jsonTree{t, v}
-		if step.in(1) < 0 {
-			pair = []*jsonTree{v, t}
-		}
-		return &jsonTree{kind: value.JSONArray, elems: pair}
+		return jsonPair(t, v)
 	}
 	return t
 }
@@ -179,7 +179,7 @@ func (t *jsonTree) at(path []jsonStep) *jsonTree {
 		at := t.find(step)
 		switch {
 		case at >= 0:
-			t = t.elems[at]
+			t = t.child(at)
 		case step.isCell && !t.isArray() && step.in(1) == 0:
 		default:
 			return nil
@@ -195,7 +195,7 @@ func (t *jsonTree) exactlyAt(path []jsonStep) *jsonTree {
 		if at < 0 {
 			return nil
 		}
-		t = t.elems[at]
+		t = t.child(at)
 	}
 	return t
 }
@@ -207,7 +207,7 @@ func (t *jsonTree) removeAt(path []jsonStep) {
 	for _, step := range path {
 		switch at := t.find(step); {
 		case at >= 0:
-			parent, position, t = t, at, t.elems[at]
+			parent, position, t = t, at, t.child(at)
 		case !step.isCell || t.isArray() || step.in(1) != 0:
 			return
 		}
@@ -219,19 +219,8 @@ func (t *jsonTree) removeAt(path []jsonStep) {
 
 // treeAt is argument k as a tree; SQL's NULL is JSON's.
 func (f *frame) treeAt(k, i int) (*jsonTree, error) {
-	if f.a[k].null(i) {
-		return readJSON(value.JSONNull())
-	}
-	return readJSON(f.a[k].str(i))
-}
-
-// putTree stores a document.
-func (f *frame) putTree(i int, t *jsonTree) error {
-	doc, err := t.encode()
-	if err != nil {
-		return err
-	}
-	return f.put(i, doc)
+	doc, err := f.jsonArg(k, i)
+	return newJSONTree(doc), err
 }
 
 // eachPath applies fn to the document in argument 0 for each pair of path and value after it.
@@ -243,6 +232,7 @@ func eachPath(f *frame, i int, fn func(t *jsonTree, path []jsonStep, v *jsonTree
 	if err != nil {
 		return err
 	}
+	meter := workMeter{ctx: f.ctx}
 	for k := 1; k < len(f.a); k += 2 {
 		if f.a[k].null(i) {
 			return f.setNull(i)
@@ -255,9 +245,12 @@ func eachPath(f *frame, i int, fn func(t *jsonTree, path []jsonStep, v *jsonTree
 		if err != nil {
 			return err
 		}
+		if !meter.spend(len(f.a[0].str(i)) + v.source.Size() + k) { // an insertion moves the elements after it
+			return meter.finish()
+		}
 		t = fn(t, path, v)
 	}
-	return f.putTree(i, t)
+	return f.putJSONOfArgs(i, t.write)
 }
 
 func changeRow(insert, replace bool) rowFn {
@@ -275,28 +268,38 @@ func appendRow(f *frame, i int) error {
 		switch {
 		case at == nil:
 		case at.isArray():
-			at.elems = append(at.elems, v)
+			at.insert(at.len(), nil, v)
 		default:
-			old := *at
-			*at = jsonTree{kind: value.JSONArray, elems: []*jsonTree{&old, v}}
+			*at = *jsonPair(new(*at), v)
 		}
 		return t
 	})
 }
 
+// objectRow is JSON_OBJECT. Of equal keys the last one counts.
 func objectRow(f *frame, i int) error {
-	t := &jsonTree{kind: value.JSONObject}
-	for k := 0; k < len(f.a); k += 2 {
-		if f.a[k].null(i) {
+	type member struct {
+		key   []byte
+		value value.JSONNode
+	}
+	members, meter := make([]member, len(f.a)/2), workMeter{ctx: f.ctx}
+	for k := range members {
+		if f.a[2*k].null(i) {
 			return value.Errorf(3158, "JSON documents may not contain NULL member names.")
 		}
-		v, err := f.treeAt(k+1, i)
+		v, err := f.jsonArg(2*k+1, i)
 		if err != nil {
 			return err
 		}
-		t.set(f.a[k].str(i), v)
+		if members[len(members)-1-k] = (member{f.a[2*k].str(i), v}); !meter.spend(v.Size()) {
+			return meter.finish()
+		}
 	}
-	return f.putTree(i, t)
+	slices.SortStableFunc(members, func(a, b member) int { return bytes.Compare(a.key, b.key) })
+	members = slices.CompactFunc(members, func(a, b member) bool { return bytes.Equal(a.key, b.key) })
+	return f.putJSONOfArgs(i, func(w *value.JSONWriter) byte {
+		return w.Object(len(members), func(k int) []byte { return members[k].key }, func(k int) byte { return w.Copy(members[k].value) })
+	})
 }
 
 func removeRow(f *frame, i int) error {
@@ -304,6 +307,7 @@ func removeRow(f *frame, i int) error {
 	if err != nil {
 		return err
 	}
+	meter := workMeter{ctx: f.ctx}
 	for k := 1; k < len(f.a); k++ {
 		path, err := f.pathAt(k, i)
 		if err != nil {
@@ -312,7 +316,10 @@ func removeRow(f *frame, i int) error {
 		if len(path) == 0 {
 			return value.Errorf(3153, "The path expression '$' is not allowed in this context.")
 		}
+		if !meter.spend(t.source.Size()) { // a removal moves the elements after it
+			return meter.finish()
+		}
 		t.removeAt(path)
 	}
-	return f.putTree(i, t)
+	return f.putJSONOfArgs(i, t.write)
 }

@@ -1,9 +1,8 @@
 package expr
 
 import (
-	"bytes"
-	"encoding/binary"
-	"strconv"
+	"cmp"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -38,18 +37,29 @@ func jsonContainsPathRow(f *frame, i int) error {
 	if err != nil {
 		return err
 	}
-	found := all
+	found, meter := all, workMeter{ctx: f.ctx}
 	for k := 2; k < len(f.a) && found == all; k++ {
 		path, err := value.ParseJSONPath(f.a[k].str(i))
 		if err != nil {
 			return err
 		}
-		if _, found, err = value.ExtractJSON(f.a[0].str(i), path); err != nil {
+		if found, err = value.HasJSONPath(f.a[0].str(i), path); err != nil {
 			return err
+		}
+		if !meter.spend(pathSteps(path, f.a[0].str(i))) {
+			return meter.finish()
 		}
 	}
 	f.out.setBool(i, found)
 	return nil
+}
+
+// pathSteps estimates the work of matching a path. One with wildcards can visit the values of a small document many times.
+func pathSteps(path *value.JSONPath, doc []byte) int {
+	if path.HasWildcard() {
+		return max(len(doc), meterInterval/16)
+	}
+	return 1
 }
 
 // arrayInsertRow puts values into arrays, moving what follows; paths must end with a cell.
@@ -67,18 +77,21 @@ func arrayInsertRow(f *frame, i int) error {
 		if parent == nil || !parent.isArray() {
 			return t
 		}
-		at := min(max(path[len(path)-1].in(len(parent.elems)), 0), len(parent.elems))
-		parent.elems = append(parent.elems[:at:at], append([]*jsonTree{v}, parent.elems[at:]...)...)
+		parent.insert(min(max(path[len(path)-1].in(parent.len()), 0), parent.len()), nil, v)
 		return t
 	})
 }
 
 func jsonPrettyRow(f *frame, i int) error {
-	t, err := f.treeAt(0, i)
+	doc, err := f.jsonArg(0, i)
 	if err != nil {
 		return err
 	}
-	out, err := t.appendPretty(f.out.data, 0)
+	size := prettyPadding(doc, 0)
+	if size > maxBatchBytes {
+		return tooLarge()
+	}
+	out, err := appendPretty(slices.Grow(f.out.data, size), doc, 0)
 	if err != nil {
 		return err
 	}
@@ -87,29 +100,40 @@ func jsonPrettyRow(f *frame, i int) error {
 	return nil
 }
 
+// prettyPadding returns the number of bytes that appendPretty writes around the elements. It can far exceed the document's size.
+func prettyPadding(n value.JSONNode, level int) (size int) {
+	for k := range n.Len() {
+		size += len(",\n") + 2*(level+1) + prettyPadding(n.At(k), level+1)
+	}
+	if size > 0 {
+		size += len("[]") + 2*level
+	}
+	return size
+}
+
 // appendPretty writes one element a line, indented by two spaces a level.
-func (t *jsonTree) appendPretty(dst []byte, level int) ([]byte, error) {
+func appendPretty(dst []byte, n value.JSONNode, level int) (_ []byte, err error) {
+	if n.Len() == 0 {
+		return n.AppendText(dst)
+	}
 	brackets := "{}"
-	switch {
-	case t.isArray():
+	if n.IsArray() {
 		brackets = "[]"
-	case !t.isObject():
-		return value.AppendJSONText(dst, t.scalar)
 	}
-	if len(t.elems) == 0 {
-		return append(dst, brackets...), nil
+	line := func(level int) {
+		for dst = append(dst, '\n'); level > 0; level-- {
+			dst = append(dst, "  "...)
+		}
 	}
-	line := func(level int) { dst = append(append(dst, '\n'), bytes.Repeat([]byte("  "), level)...) }
 	dst = append(dst, brackets[0])
-	for k, e := range t.elems {
+	for k := range n.Len() {
 		if k > 0 {
 			dst = append(dst, ',')
 		}
-		if line(level + 1); t.isObject() {
-			dst = append(value.AppendJSONQuoted(dst, t.keys[k]), ": "...)
+		if line(level + 1); n.IsObject() {
+			dst = append(value.AppendJSONQuoted(dst, n.Key(k)), ": "...)
 		}
-		var err error
-		if dst, err = e.appendPretty(dst, level+1); err != nil {
+		if dst, err = appendPretty(dst, n.At(k), level+1); err != nil {
 			return nil, err
 		}
 	}
@@ -120,9 +144,13 @@ func (t *jsonTree) appendPretty(dst []byte, level int) ([]byte, error) {
 // jsonSearch walks a document for strings that match a LIKE pattern.
 type jsonSearch struct {
 	match stringTest
+	meter *workMeter
 	all   bool
-	paths [][]byte
-	seen  map[string]bool // of them; nil: there cannot be one twice
+	place value.JSONPlace // of the current value
+	paths []byte          // of the matches
+	ends  []int32         // of each path
+	seen  []uint64        // a bitmap of the IDs of the visited values; nil if none can be visited twice
+	root  int             // the greatest ID
 }
 
 // bindJSONSearch is JSON_SEARCH(doc, one_or_all, pattern [, escape [, path]]).
@@ -154,23 +182,25 @@ func bindJSONSearch(f *frame) (kernel, error) {
 			}
 			escape = int64(f.a[3].str(i)[0])
 		}
-		s := &jsonSearch{match: compileLike(f.a[2].str(i), escape, c), all: all}
-		t, err := f.treeAt(0, i)
+		doc, err := f.jsonArg(0, i)
 		if err != nil {
 			return err
 		}
+		if !c.meter.reserve(likeBytes(f.a[2].str(i))) {
+			return c.meter.finish()
+		}
+		s := &jsonSearch{match: compileLike(f.a[2].str(i), escape, c), meter: c.meter, all: all, root: doc.ID()}
 		if len(f.a) < 5 {
-			s.walk(t, []byte{'$'})
+			s.walk(doc)
+		} else {
+			s.seen = make([]uint64, len(f.a[0].str(i))/64+1)
 		}
-		if len(f.a) > 4 {
-			s.seen = map[string]bool{}
-		}
-		for k := 4; k < len(f.a); k++ {
-			if err := s.under(f, k, i); err != nil {
-				return err
+		for k := 4; k < len(f.a) && c.meter.spend(1); k++ {
+			if err := s.under(f, doc, k, i); err != nil {
+				return cmp.Or(c.meter.finish(), err)
 			}
 		}
-		if err := c.meter.takeError(); err != nil {
+		if err := c.meter.finish(); err != nil {
 			return err
 		}
 		return s.put(f, i)
@@ -178,61 +208,60 @@ func bindJSONSearch(f *frame) (kernel, error) {
 }
 
 // under searches what lies at the path of argument k.
-func (s *jsonSearch) under(f *frame, k, i int) error {
+func (s *jsonSearch) under(f *frame, doc value.JSONNode, k, i int) error {
 	path, err := parsedArg(f, k, i, value.ParseJSONPath)
-	if err != nil {
+	if err != nil || !s.meter.spend(pathSteps(path, f.a[0].str(i))) {
 		return err
 	}
-	places, found, err := value.PlacesInJSON(f.a[0].str(i), path)
-	for j := 0; j < len(places) && err == nil; j++ {
-		var t *jsonTree
-		if t, err = readJSON(found[j]); err == nil {
-			s.walk(t, places[j])
-		}
-	}
-	return err
+	return doc.EachAt(path, func(place value.JSONPlace, n value.JSONNode) {
+		s.place = append(s.place[:0], place...)
+		s.walk(n)
+	})
 }
 
-func (s *jsonSearch) walk(t *jsonTree, path []byte) {
-	if len(s.paths) > 0 && !s.all {
+// walk searches n, to which s.place leads.
+func (s *jsonSearch) walk(n value.JSONNode) {
+	if len(s.ends) > 0 && !s.all || len(s.paths) > maxBatchBytes || !s.firstVisit(n) {
 		return
 	}
-	if t.kind == value.JSONString {
-		if n, k := binary.Uvarint(t.scalar[1:]); s.match(t.scalar[1+k : 1+k+int(n)]) {
-			if !s.seen[string(path)] {
-				s.paths = append(s.paths, bytes.Clone(path))
-			}
-			if s.seen != nil {
-				s.seen[string(path)] = true
-			}
-		}
+	if n.Type() == value.JSONString && s.match(n.Text()) {
+		s.paths = s.place.AppendPath(s.paths)
+		s.ends = append(s.ends, int32(len(s.paths)))
 	}
-	for k, e := range t.elems {
-		at := path[:len(path):len(path)]
-		if t.isObject() {
-			at = value.AppendJSONKey(append(at, '.'), t.keys[k])
-		} else {
-			at = append(strconv.AppendInt(append(at, '['), int64(k), 10), ']')
-		}
-		s.walk(e, at)
+	above := len(s.place)
+	for k := range n.Len() {
+		s.place = append(s.place[:above], value.JSONStep{Parent: n, Index: k})
+		s.walk(n.At(k))
 	}
+}
+
+func (s *jsonSearch) firstVisit(n value.JSONNode) bool {
+	if s.seen == nil {
+		return true
+	}
+	word, bit := &s.seen[(s.root-n.ID())/64], uint64(1)<<((s.root-n.ID())%64)
+	first := *word&bit == 0
+	*word |= bit
+	return first
 }
 
 // put stores the paths found: one as a string, several as an array, none as NULL.
 func (s *jsonSearch) put(f *frame, i int) error {
-	switch len(s.paths) {
-	case 0:
+	const entryBytes = 9 // of an entry and a length
+	switch {
+	case len(s.paths) > maxBatchBytes:
+		return tooLarge()
+	case len(s.ends) == 0:
 		return f.setNull(i)
-	case 1:
-		return f.put(i, value.JSONFromString(s.paths[0]))
+	case len(s.ends) == 1:
+		return f.put(i, value.JSONFromString(s.paths))
 	}
-	docs := make([][]byte, len(s.paths))
-	for k, p := range s.paths {
-		docs[k] = value.JSONFromString(p)
-	}
-	out, err := value.JSONArrayOf(docs)
-	if err != nil {
-		return err
-	}
-	return f.put(i, out)
+	return f.putJSON(i, len(s.paths)+entryBytes*(len(s.ends)+1), func(w *value.JSONWriter) byte {
+		from := int32(0)
+		return w.Array(len(s.ends), func(k int) byte {
+			path := s.paths[from:s.ends[k]]
+			from = s.ends[k]
+			return w.Text(path)
+		})
+	})
 }

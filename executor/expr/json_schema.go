@@ -2,6 +2,7 @@ package expr
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"strings"
 
@@ -14,12 +15,16 @@ import (
 type schemaCall struct {
 	text   []byte
 	schema *jsonschema.Schema
+	meter  workMeter
 }
 
 func bindJSONSchema(row func(c *schemaCall, f *frame, i int) error) func(*frame) (kernel, error) {
-	return func(*frame) (kernel, error) {
-		c := &schemaCall{}
-		return eachRow(func(f *frame, i int) error { return row(c, f, i) }), nil
+	return func(f *frame) (kernel, error) {
+		c := &schemaCall{meter: workMeter{ctx: f.ctx}}
+		return eachRow(func(f *frame, i int) error {
+			err := row(c, f, i)
+			return cmp.Or(c.meter.finish(), err)
+		}), nil
 	}
 }
 
@@ -35,8 +40,12 @@ func (noLoader) Load(url string) (any, error) {
 }
 
 // jsonToAny converts a binary JSON document to the Go values of encoding/json, with numbers kept as text.
-func jsonToAny(doc []byte) (any, error) {
-	text, err := value.AppendJSONText(nil, doc)
+func (c *schemaCall) jsonToAny(root value.JSONNode, valueBytes int) (any, error) {
+	const copies = 4 // of the text: printed, buffered, and decoded
+	if !c.meter.reserve(memoryOfValues(root, valueBytes, 0) + copies*root.Size()) {
+		return nil, c.meter.err
+	}
+	text, err := root.AppendText(nil)
 	if err != nil {
 		return nil, err
 	}
@@ -46,36 +55,48 @@ func jsonToAny(doc []byte) (any, error) {
 // check validates the document of row i against the schema of that row.
 func (c *schemaCall) check(f *frame, i int) (failure *jsonschema.ValidationError, err error) {
 	if text := f.a[0].str(i); c.schema == nil || !bytes.Equal(text, c.text) {
-		if c.schema, err = compileSchema(text); err != nil {
+		if c.schema, err = c.compile(text); err != nil {
 			return nil, err
 		}
 		c.text = append(c.text[:0], text...)
 	}
-	doc, err := jsonToAny(f.a[1].str(i))
+	root, err := f.jsonArg(1, i)
 	if err != nil {
 		return nil, err
 	}
-	if err = c.schema.Validate(doc); errors.As(err, &failure) {
+	doc, err := c.jsonToAny(root, documentValueBytes)
+	if err != nil {
+		return nil, err
+	}
+	if err = validate(c.schema, doc); errors.As(err, &failure) {
 		return failure, nil
 	}
 	return nil, err
 }
 
-func compileSchema(text []byte) (*jsonschema.Schema, error) {
-	doc, err := jsonToAny(text)
+func (c *schemaCall) compile(text []byte) (*jsonschema.Schema, error) {
+	root, err := value.ReadJSON(text)
+	if err != nil {
+		return nil, err
+	}
+	if countSubschemas(root) > maxSubschemas {
+		return nil, value.Errorf(value.CodeNotSupported,
+			"This version of Scree doesn't yet support 'a JSON Schema with more than %d objects and literals'", maxSubschemas)
+	}
+	doc, err := c.jsonToAny(root, schemaValueBytes)
 	if err != nil {
 		return nil, err
 	}
 	if _, ok := doc.(map[string]any); !ok {
 		return nil, value.Errorf(3853, "Invalid JSON type in argument 1 to function json_schema_valid; an object is required.")
 	}
-	c := jsonschema.NewCompiler()
-	c.DefaultDraft(jsonschema.Draft4)
-	c.UseLoader(noLoader{})
-	if err := c.AddResource(schemaURL, doc); err != nil {
+	compiler := meteredCompiler(&c.meter)
+	compiler.DefaultDraft(jsonschema.Draft4)
+	compiler.UseLoader(noLoader{})
+	if err := compiler.AddResource(schemaURL, doc); err != nil {
 		return nil, err
 	}
-	schema, err := c.Compile(schemaURL)
+	schema, err := compiler.Compile(schemaURL)
 	var elsewhere *jsonschema.LoadURLError
 	switch {
 	case errors.As(err, &elsewhere):
@@ -98,9 +119,9 @@ func (c *schemaCall) report(f *frame, i int) error {
 	if err != nil {
 		return err
 	}
-	t := &jsonTree{kind: value.JSONObject}
+	var members []value.JSONMember
 	set := func(key string, doc []byte) {
-		t.set([]byte(key), &jsonTree{kind: doc[0], scalar: doc})
+		members = append(members, value.JSONMember{Key: []byte(key), Value: doc})
 	}
 	set("valid", value.JSONFromBool(failure == nil))
 	if failure != nil {
@@ -112,10 +133,7 @@ func (c *schemaCall) report(f *frame, i int) error {
 		for _, key := range failure.InstanceLocation {
 			docAt += "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
 		}
-		keyword := ""
-		if path := failure.ErrorKind.KeywordPath(); len(path) > 0 {
-			keyword = path[0]
-		}
+		keyword := failedKeyword(failure)
 		reason := "The JSON document location '" + docAt + "' failed requirement '" + keyword +
 			"' at JSON Schema location '" + schemaAt + "'"
 		for _, part := range [][2]string{
@@ -124,5 +142,9 @@ func (c *schemaCall) report(f *frame, i int) error {
 			set(part[0], value.JSONFromString([]byte(part[1])))
 		}
 	}
-	return f.putTree(i, t)
+	report, err := value.JSONObjectOf(members)
+	if err != nil {
+		return err
+	}
+	return f.put(i, report)
 }

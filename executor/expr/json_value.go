@@ -3,49 +3,12 @@ package expr
 import (
 	"bytes"
 	"math"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 )
-
-// overlaps implements JSON_OVERLAPS. Arrays overlap if they share an element, and objects if they share a key-value pair. A value
-// that is compared with an array counts as an array of one element.
-func (t *jsonTree) overlaps(o *jsonTree) bool {
-	switch {
-	case t.isObject() && o.isObject():
-		return slices.ContainsFunc(o.keys, func(key []byte) bool {
-			k := t.member(key)
-			return k >= 0 && t.elems[k].equals(o.elems[o.member(key)])
-		})
-	case t.isArray() && o.isArray():
-		return slices.ContainsFunc(o.elems, t.hasElement)
-	case t.isArray():
-		return t.hasElement(o)
-	case o.isArray():
-		return o.hasElement(t)
-	}
-	return t.equals(o)
-}
-
-func (t *jsonTree) hasElement(o *jsonTree) bool {
-	return slices.ContainsFunc(t.candidates(o), o.equals)
-}
-
-func jsonOverlapsRow(f *frame, i int) error {
-	a, err := f.treeAt(0, i)
-	if err != nil {
-		return err
-	}
-	b, err := f.treeAt(1, i)
-	if err != nil {
-		return err
-	}
-	f.out.setBool(i, a.overlaps(b))
-	return nil
-}
 
 // The bits of JSON_VALUE's last argument.
 const (
@@ -112,12 +75,11 @@ func (f *frame) firstMatch(i int) (doc []byte, matches int, err error) {
 	if !path.HasWildcard() {
 		return doc, 1, nil
 	}
-	all, err := readJSON(doc)
+	all, err := value.ReadJSON(doc)
 	if err != nil {
 		return nil, 0, err
 	}
-	doc, err = all.elems[0].encode()
-	return doc, len(all.elems), err
+	return all.At(0).AppendDocument(nil), all.Len(), nil
 }
 
 // convertibleText returns the text of a value, and whether it converts to the wanted class of types within the limits in options.

@@ -35,7 +35,7 @@ func newLike(s *callSite, ignoreCase bool) (node, error) {
 	call, fn := *s, *s.fn
 	fn.build, fn.row = nil, func(f *frame, i int) error {
 		f.out.setBool(i, n.test(f, i) != n.invert)
-		return n.chars.meter.takeError()
+		return n.chars.meter.finish()
 	}
 	call.fn = &fn
 	c, err := call.node()
@@ -59,17 +59,27 @@ func newLike(s *callSite, ignoreCase bool) (node, error) {
 	if okP && okE && !pattern.out.null(0) && !escape.out.null(0) {
 		n.constant = true
 		n.compile(pattern.out.str(0), escape.out.int(0))
+		if err := n.chars.meter.finish(); err != nil {
+			return nil, err
+		}
 	}
 	n.sel = n.selector()
 	return n, nil
 }
 
+// likeBytes returns the memory that the parts of a pattern need.
+func likeBytes(pattern []byte) int {
+	const partBytes = 256
+	return bytes.Count(pattern, []byte("%")) * partBytes
+}
+
+// compile sets match, to nil if the meter refuses the memory.
 func (n *likeNode) compile(pattern []byte, escape int64) {
 	if escape != n.escape {
 		clear(n.known)
 	}
 	n.last, n.escape = append(n.last[:0], pattern...), escape
-	if n.match = n.known[string(pattern)]; n.match != nil {
+	if n.match = n.known[string(pattern)]; n.match != nil || !n.chars.meter.reserve(likeBytes(pattern)) {
 		return
 	}
 	if n.ctx.Enabled(optimization.PatternSpecialization) {
@@ -101,7 +111,7 @@ func (n *likeNode) test(f *frame, i int) bool {
 			n.compile(p, e)
 		}
 	}
-	return n.match(f.a[0].str(i))
+	return n.match != nil && n.match(f.a[0].str(i))
 }
 
 // eval looks at each entry of an encoded column once.

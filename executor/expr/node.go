@@ -272,7 +272,7 @@ func liveRows(dst []int32, rows rowset, valid []byte) []int32 {
 }
 
 // maxBatchBytes bounds the bytes of one string column: its offsets are 32 bits wide, and a query's memory is not endless.
-const maxBatchBytes = 256 << 20
+const maxBatchBytes = value.MaxResultBytes
 
 // eachRow makes a kernel of a row function.
 func eachRow(fn rowFn) kernel {

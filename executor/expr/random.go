@@ -3,7 +3,6 @@ package expr
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"strconv"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -155,7 +154,7 @@ func (f *frame) uuidAt(i int) ([]byte, error) {
 	if b := uuidBytes(s); b != nil {
 		return b, nil
 	}
-	return nil, value.Errorf(1411, "Incorrect string value: %s for function uuid", strconv.Quote(string(s)))
+	return nil, value.Errorf(1411, "Incorrect string value: %.128q for function uuid", s)
 }
 
 func uuidVersionRow(f *frame, i int) error {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"regexp"
 	"regexp/syntax"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -45,7 +46,9 @@ type pattern struct {
 	full        engine            // the backtracking one, for what depends on more than the text from the search's start on
 	needed      *literalPrefilter // by what plain matches
 	size        int               // the number of instructions of plain
-	meter       *workMeter        // nil: searches cannot be interrupted
+	// runes and offsets are the buffers for a text of the backtracking engine.
+	runes   []rune
+	offsets []int
 	icuPattern
 }
 
@@ -57,14 +60,18 @@ type engine struct {
 
 func (e engine) missing() bool { return e.fast == nil && e.slow == nil }
 
-func compilePattern(text, flags string) (*pattern, error) {
+// compilePattern compiles under a meter, which may be nil. The result is meaningless if the meter has an error.
+func compilePattern(text, flags string, meter *workMeter) (*pattern, error) {
+	if !meter.reserve(len(text) * instructionBytes) {
+		return nil, meter.err
+	}
 	p := &pattern{text: text, flags: flags}
-	p.icuPattern = icuPattern{text: text, dotAll: strings.Contains(flags, "s")}
+	p.icuPattern = icuPattern{text: text, dotAll: strings.Contains(flags, "s"), meter: meter}
 	plain, err := p.icuPattern.translate()
 	if err != nil {
 		return nil, err
 	}
-	if p.plain.fast, err = regexp.Compile(p.withFlags(plain)); err != nil || p.backtrack {
+	if p.plain.fast, err = compileMetered(p.withFlags(plain), len(text), meter); err != nil || p.backtrack {
 		p.plain.fast = nil
 		if err := p.backtracking(); err != nil {
 			return nil, err
@@ -101,7 +108,7 @@ func (p *pattern) withFlags(text string) string {
 }
 
 func (p *pattern) translateWide() (string, error) {
-	t := icuPattern{text: p.text, wide: true, dotAll: p.dotAll}
+	t := icuPattern{text: p.text, wide: true, dotAll: p.dotAll, meter: p.meter}
 	out, err := t.translate()
 	p.backtrack = p.backtrack || t.backtrack
 	return out, err
@@ -115,6 +122,9 @@ func (p *pattern) backtracking() error {
 	text, err := p.translateWide()
 	if err != nil {
 		return err
+	}
+	if !p.meter.reserve(len(text) * instructionBytes / 8) { // most of a long translation is character classes
+		return p.meter.err
 	}
 	if p.full.slow, err = regexp2.Compile(p.withFlags(text), regexp2.None); err != nil {
 		return value.Errorf(value.CodeRegexp, "Invalid regular expression: %v", err)
@@ -138,7 +148,7 @@ func (p *pattern) engineFor(s []byte, from int) (engine, error) {
 		return engine{}, err
 	}
 	if !p.backtrack {
-		p.wide.fast, err = regexp.Compile(p.withFlags(text))
+		p.wide.fast, err = compileMetered(p.withFlags(text), 0, p.meter)
 	}
 	if p.backtrack || err != nil {
 		err = p.backtracking()
@@ -157,9 +167,6 @@ func isPlain(s []byte) bool {
 	return true
 }
 
-// restMatches is how many matches in one string are made before a look at whether the query has ended.
-const restMatches = 1024
-
 // find gives the byte offsets in s of the first match from a byte on, and of its groups, -1 for a group that took no part; nil is no match.
 func (p *pattern) find(s []byte, from int) ([]int, error) {
 	if from > 0 && p.atFront {
@@ -168,6 +175,9 @@ func (p *pattern) find(s []byte, from int) ([]int, error) {
 	e, err := p.engineFor(s, from)
 	if err != nil {
 		return nil, err
+	}
+	if !p.meter.spend(len(s)) || !p.meter.reserveOnce(p.searchBytes(e, s)) { // each search may read all of s
+		return nil, p.meter.err
 	}
 	if e == p.plain && p.needed.excludes(s[from:]) {
 		return nil, nil
@@ -184,10 +194,10 @@ func (p *pattern) find(s []byte, from int) ([]int, error) {
 				at[k] += from
 			}
 		}
-		return at, p.meter.takeError()
+		return at, nil
 	}
-	var runes []rune
-	var offsets []int
+	p.runes, p.offsets = slices.Grow(p.runes[:0], len(s)), slices.Grow(p.offsets[:0], len(s)+1)
+	runes, offsets := p.runes, p.offsets
 	start := 0
 	for at, r := range string(s) {
 		if at < from {
@@ -219,20 +229,25 @@ const meteredSteps = 1 << 28
 
 // metered returns a reader of s that ends with the query, or nil if a search in s is short.
 func (p *pattern) metered(s []byte) io.RuneReader {
-	if len(s)*p.size <= meteredSteps {
+	steps := p.size
+	if p.plain.fast != nil {
+		steps *= 1 + p.plain.fast.NumSubexp()/8 // a step may copy the positions of all groups
+	}
+	if len(s)*steps <= meteredSteps {
 		return nil
 	}
-	return meteredText{bytes.NewReader(s), p}
+	return meteredText{bytes.NewReader(s), p.meter, steps}
 }
 
 type meteredText struct {
-	text *bytes.Reader
-	p    *pattern
+	text  io.RuneReader
+	meter *workMeter
+	steps int // for each character
 }
 
 // ReadRune implements io.RuneReader.
 func (t meteredText) ReadRune() (r rune, size int, err error) {
-	if !t.p.meter.spend(t.p.size) {
+	if !t.meter.spend(t.steps) {
 		return 0, 0, io.EOF
 	}
 	return t.text.ReadRune()
@@ -240,8 +255,12 @@ func (t meteredText) ReadRune() (r rune, size int, err error) {
 
 // matches tells whether s has a match.
 func (p *pattern) matches(s []byte) (bool, error) {
-	if e, err := p.engineFor(s, 0); err != nil || e.fast != nil && p.metered(s) == nil {
-		return err == nil && (e != p.plain || !p.needed.excludes(s)) && e.fast.Match(s), err
+	e, err := p.engineFor(s, 0)
+	if err != nil {
+		return false, err
+	}
+	if e.fast != nil && p.metered(s) == nil {
+		return (e != p.plain || !p.needed.excludes(s)) && p.meter.reserveOnce(p.searchBytes(e, s)) && e.fast.Match(s), nil
 	}
 	at, err := p.find(s, 0)
 	return at != nil, err
@@ -249,6 +268,7 @@ func (p *pattern) matches(s []byte) (bool, error) {
 
 // regexpCall is one call of a function, with the pattern of the last row.
 type regexpCall struct {
+	meter  workMeter
 	match  int // position of the match type argument, -1 without
 	fold   bool
 	binary bool
@@ -263,7 +283,15 @@ func bindRegexp(f *frame, match int, row func(r *regexpCall, f *frame, i int) er
 		return nil, err
 	}
 	r := &regexpCall{match: match, fold: c.CaseInsensitive(), binary: abs32(f.collation()) == collationBinary}
-	return eachRow(func(f *frame, i int) error { return row(r, f, i) }), nil
+	r.meter.ctx = f.ctx
+	return eachRow(func(f *frame, i int) error {
+		err := row(r, f, i)
+		if refusal := r.meter.finish(); refusal != nil {
+			r.last = nil // it may lack an engine
+			return refusal
+		}
+		return err
+	}), nil
 }
 
 // pattern compiles argument 1 at row i, unless it is that of the row before.
@@ -282,11 +310,10 @@ func (r *regexpCall) pattern(f *frame, i int) (*pattern, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := compilePattern(string(text), flags)
+	p, err := compilePattern(string(text), flags, &r.meter)
 	if err != nil {
 		return nil, err
 	}
-	p.meter = &workMeter{ctx: f.ctx}
 	if !f.ctx.Enabled(optimization.PatternSpecialization) {
 		p.needed, p.atFront = nil, false
 	}
@@ -362,11 +389,6 @@ func (r *regexpCall) nth(f *frame, i, from int, occurrence int64) (at []int, err
 	for n := max(occurrence, 1); ; n-- {
 		if at, err = p.find(s, from); err != nil || at == nil {
 			return nil, err
-		}
-		if n%restMatches == 0 {
-			if err := f.ctx.Ended(); err != nil {
-				return nil, err
-			}
 		}
 		if n == 1 {
 			return at, nil
@@ -447,11 +469,6 @@ func (r *regexpCall) replace(f *frame, i int) error {
 		if len(f.out.data) > maxBatchBytes {
 			return tooLarge()
 		}
-		if n%restMatches == 0 {
-			if err := f.ctx.Ended(); err != nil {
-				return err
-			}
-		}
 		from = r.after(s, at)
 	}
 	f.out.data = append(f.out.data, s[done:]...)
@@ -461,7 +478,7 @@ func (r *regexpCall) replace(f *frame, i int) error {
 
 // appendReplacement expands $1 to $9 (as many digits as there are groups) and takes \x as x.
 func appendReplacement(dst, with, s []byte, at []int) []byte {
-	for k := 0; k < len(with); k++ {
+	for k := 0; k < len(with) && len(dst) <= maxBatchBytes; k++ {
 		switch c := with[k]; {
 		case c == '\\' && k+1 < len(with):
 			k++

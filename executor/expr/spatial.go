@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -84,9 +85,14 @@ func buildSpatial(s *callSite) (node, error) {
 	}
 	call := &callSite{compiler: s.compiler, args: s.args[1:]}
 	call.expr = &tipb.Expr{Tp: s.expr.Tp, Sig: s.expr.Sig, FieldType: s.expr.FieldType, Children: s.expr.Children[1:]}
+	meter := &workMeter{ctx: s.ctx}
+	budget := &spatial.Budget{Spend: meter.spend, Reserve: meter.reserve}
 	call.fn = &function{
 		spec: strings.ReplaceAll(def.Args, "g", "s") + ":" + string(spatialResultTypes[def.ResultFor(len(call.args))]),
-		row:  func(f *frame, i int) error { return def.row(spatialCall{f, i, name}) },
+		row: func(f *frame, i int) error {
+			err := def.row(spatialCall{f, i, name, budget})
+			return cmp.Or(meter.finish(), err)
+		},
 	}
 	if !call.fn.accepts(len(call.args)) || !resultFits(call.fn.result(), s.expr.FieldType) {
 		return nil, fmt.Errorf("expr: %s with %d arguments and a result of type %d", name, len(call.args), s.expr.FieldType.Tp)
@@ -103,9 +109,10 @@ func buildSpatial(s *callSite) (node, error) {
 
 // spatialCall is the evaluation of a spatial function at one row.
 type spatialCall struct {
-	f    *frame
-	row  int
-	name spatial.Function
+	f      *frame
+	row    int
+	name   spatial.Function
+	budget *spatial.Budget
 }
 
 func (c spatialCall) has(k int) bool { return k < len(c.f.a) }
@@ -113,11 +120,12 @@ func (c spatialCall) has(k int) bool { return k < len(c.f.a) }
 // geometry returns argument k. A constant is decoded once for all rows.
 func (c spatialCall) geometry(k int) (spatial.Value, error) {
 	if _, isConst := c.f.nums[k].(*constNode); !isConst {
-		return c.name.Parse(c.f.a[k].str(c.row))
+		v, err := c.name.Parse(c.f.a[k].str(c.row))
+		return v.WithBudget(c.budget), err
 	}
 	return parsedArg(c.f, k, c.row, func(data []byte) (spatial.Value, error) {
 		v, err := c.name.Parse(data)
-		return v.Cached(), err
+		return v.WithBudget(c.budget).Cached(), err
 	})
 }
 

@@ -52,6 +52,9 @@ func ofGeometries(args string, result SpatialResult, row func(c spatialCall, a, 
 func spatialConstructors() spatialFamily {
 	combine := func(args string, kind spatial.Kind) SpatialFunction {
 		return SpatialFunction{Args: args, Kind: kind, row: func(c spatialCall) (err error) {
+			if c.f.argBytes(c.row) > maxBatchBytes {
+				return tooLarge()
+			}
 			parts := make([]spatial.Value, len(c.f.a))
 			for k := range parts {
 				if parts[k], err = c.geometry(k); err != nil {
@@ -110,7 +113,7 @@ func readsShape(kind spatial.Kind, read func(spatial.Function, []byte, spatial.I
 		if err != nil {
 			return err
 		}
-		return c.putBytes(read(c.name, c.f.a[0].str(c.row), spatial.Input{Kind: kind, SRID: srid, Options: c.text(2)}))
+		return c.putBytes(read(c.name, c.f.a[0].str(c.row), spatial.Input{Kind: kind, SRID: srid, Options: c.text(2), Budget: c.budget}))
 	}}
 }
 

@@ -67,7 +67,7 @@ func (l locateForm) bind(f *frame) (kernel, error) {
 		}
 		start := c.cut(s, from)
 		at := c.index(s[start:], sub)
-		if err := c.meter.takeError(); err != nil {
+		if err := c.meter.finish(); err != nil {
 			return err
 		}
 		if at < 0 {
@@ -83,12 +83,16 @@ func bindFindInSet(f *frame) (kernel, error) {
 	if err != nil {
 		return nil, err
 	}
+	meter := &workMeter{ctx: f.ctx}
 	return eachRow(func(f *frame, i int) error {
 		s, list := f.a[0].str(i), f.a[1].str(i)
 		if len(list) == 0 || bytes.IndexByte(s, ',') >= 0 {
 			return f.setInt(i, 0)
 		}
 		for n := 1; ; n++ {
+			if len(s) > shortPattern && !meter.spend(len(s)) {
+				return meter.finish()
+			}
 			item, rest, more := bytes.Cut(list, []byte{','})
 			if coll.Compare(s, item) == 0 && trailingSpaces(s) == trailingSpaces(item) {
 				return f.setInt(i, n)

@@ -231,11 +231,11 @@ func (v *vec) realOrDecText(i int) []byte {
 
 // isDateText reports whether a text has the shape of a date without time: three numbers, or one of six or eight digits.
 func isDateText(s []byte) bool {
-	groups := bytes.FieldsFunc(s, func(r rune) bool { return r < '0' || r > '9' })
-	if len(groups) == 1 {
-		return len(groups[0]) == 6 || len(groups[0]) == 8
+	groups, digits := 0, 0
+	for group := range bytes.FieldsFuncSeq(s, func(r rune) bool { return r < '0' || r > '9' }) {
+		groups, digits = groups+1, len(group)
 	}
-	return len(groups) == 3
+	return groups == 3 || groups == 1 && (digits == 6 || digits == 8)
 }
 
 // clockSpan is the interval as a duration; ok is false for months.

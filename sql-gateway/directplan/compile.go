@@ -112,7 +112,7 @@ func (q *Query) compileParsed(ctx context.Context, p *plan) error {
 	}
 	vars := defaults{tso.Time(now).In(zone), collation}
 	q.env = executor.Env{Expr: vars.exprContext(ctx), Memory: q.opts.Memory, Spill: q.opts.Spill}
-	q.env.Expr.Wasm = q.wasmEnv(ctx)
+	q.env.Expr.Wasm, q.env.Expr.Memory = q.wasmEnv(ctx), q.opts.Memory
 	funcs := q.newFunctions(ctx, vars)
 	optimize := func(p *plan) (*planner.Plan, error) {
 		stmt, err := parseSelect(p.statement(sqlquote.Identifier(q.table.DB)+"."+sqlquote.Identifier(q.table.Name)), collation)

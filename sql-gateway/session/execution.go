@@ -125,6 +125,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		Now:                   now,
 		Random:                rand.Uint64,
 		Err:                   s.errFunc(ctx),
+		Memory:                &e.memory,
 		Wasm:                  &e.wasm,
 		Session:               functions{e},
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -24,6 +25,7 @@ type pureExpr struct {
 	settings exprSettings
 	ctx      expr.Context
 	warnings expr.Warnings
+	memory   executor.Memory
 	argumentExpr
 }
 
@@ -56,13 +58,15 @@ func (h *programHost) evalPure(q *program.SQL, args []interpreter.Value, assigne
 	if !ok || k.settings != settings || !slices.EqualFunc(args, k.types, hasType) {
 		e := h.idleExecution(&ast.DoStmt{})
 		k = &pureExpr{settings: settings, ctx: e.expr, warnings: expr.Warnings{Limit: maxWarnings}}
-		k.ctx.Warnings, k.ctx.Err = &k.warnings, nil
+		k.ctx.Warnings, k.ctx.Memory = &k.warnings, &k.memory
 		var err error
 		if k.argumentExpr, err = compileOverArguments(e.planContext(), q.Expr, args, &k.ctx); err != nil {
 			return interpreter.Value{}, err
 		}
 		q.Kept = k
 	}
+	s.initMemory(&k.memory)
+	k.ctx.Err = s.errFunc(h.ctx)
 	arr, err := k.eval(args)
 	if err != nil {
 		return interpreter.Value{}, err

@@ -17,6 +17,7 @@ var endlessSchema = []string{
 	"CREATE TABLE sink (a BIGINT)", "CREATE TABLE guarded (id INT)",
 	"CREATE FUNCTION spin() RETURNS INT BEGIN DECLARE i INT DEFAULT 0; DECLARE CONTINUE HANDLER FOR SQLEXCEPTION SET i = 0; " +
 		"LOOP SET i = 1 - i; END LOOP; RETURN 1; END",
+	"CREATE FUNCTION apart(g GEOMETRY) RETURNS DOUBLE BEGIN DECLARE d DOUBLE; SET d = ST_Distance_Sphere(g, g); RETURN d; END",
 	"CREATE PROCEDURE again() l: LOOP ITERATE l; END LOOP",
 	"CREATE TRIGGER spins BEFORE INSERT ON guarded FOR EACH ROW SET NEW.id = spin()",
 }
@@ -36,6 +37,7 @@ var endlessStatements = []string{
 	"SELECT JSON_SEARCH(JSON_QUOTE(CONCAT('ab', REPEAT('a', 3000000))), 'one', CONCAT('%', REPEAT('_a', 50000), 'b%'))",
 	"SELECT REPEAT('a', 9000000) REGEXP '(a{1,100}){1,10}[bc]'",
 	"SELECT EXTRACTVALUE(CONCAT('<a>', REPEAT('<b/>', 9000), '</a>'), 'count(//b[count(//b[count(//b) > 0]) > 0])')",
+	"SELECT apart(ST_GeomFromText(CONCAT('MULTIPOINT(', REPEAT('1 1,2 2,', 16000), '3 3)')))",
 	"INSERT INTO sink SELECT a.id" + endlessJoin,
 	"INSERT INTO guarded VALUES (1)",
 	"CALL again()",
