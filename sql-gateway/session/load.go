@@ -112,7 +112,14 @@ func (c *change) loadInBatches(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Res
 	env, wait := c.env, record.ExclusiveLock(c.s.vars).Wait
 	env.Skipped = new(record.Keys)
 	defer env.Skipped.Clear()
-	confirm := func() error { return c.s.txn.ConfirmDuplicates(c.ctx, env.Txn, env.Skipped, wait) }
+	confirm := func() error {
+		if env.Skipped.Empty() {
+			return nil
+		}
+		c.SetWaiting(true)
+		defer c.SetWaiting(false)
+		return c.s.txn.ConfirmDuplicates(c.ctx, env.Txn, env.Skipped, wait)
+	}
 	for _, end := range []*func(context.Context) error{&env.Flush, &env.Settle} {
 		if plain := *end; plain != nil {
 			defer func() { *end = plain }()
