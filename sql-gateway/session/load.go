@@ -79,7 +79,8 @@ func (c *change) loadOnce(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, 
 	return load.Run(c.ctx, c.env, stmt, file, load.Options{Staging: c.staging()})
 }
 
-// loadWithLocks keeps a copy of the file for the attempts after a conflict. Without a temporary directory they fail with error 1213.
+// loadWithLocks keeps a copy of the file for the attempts after a conflict. Without a temporary directory they fail with error
+// 1213.
 func (c *change) loadWithLocks(stmt *ast.LoadDataStmt, file io.Reader) (res *dml.Result, err error) {
 	once := io.NopCloser(file)
 	open := func() (in io.ReadCloser, err error) {

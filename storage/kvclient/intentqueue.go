@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// intentQueue delays the intents of Txn.LockIntentsLater, because a transaction that ends first needs no request for them. The delay
-// grows with the length of the queue: on a busy client transactions take longer, and requests cost throughput.
+// intentQueue delays the intents of Txn.LockIntentsLater, because a transaction that ends first needs no request for them. The
+// delay grows with the length of the queue: on a busy client transactions take longer, and requests cost throughput.
 //
 // Invariant: one goroutine serves the queue as long as it has entries.
 type intentQueue struct {
@@ -40,7 +40,7 @@ func (c *Client) queueIntents(s *rangeLocks) {
 	c.spawn(func(context.Context) {
 		for pause := intentDelayMin; pause > 0 && c.opts.Sleep(c.beating, pause) == nil; {
 			var due []queuedIntents
-			due, pause = q.take(c.opts.Now())
+			due, pause = q.popDue(c.opts.Now())
 			for _, e := range due {
 				e.of.startFlush()
 			}
@@ -48,9 +48,9 @@ func (c *Client) queueIntents(s *rangeLocks) {
 	})
 }
 
-// take removes the entries that are due. It also returns the time until the next call, or 0 if the queue is now empty. That time is
-// long enough for a busy queue to be served in batches.
-func (q *intentQueue) take(now time.Time) (due []queuedIntents, pause time.Duration) {
+// popDue removes the entries that are due. It also returns the time until the next call, or 0 if the queue is now empty. That time
+// is long enough for a busy queue to be served in batches.
+func (q *intentQueue) popDue(now time.Time) (due []queuedIntents, pause time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for i, e := range q.entries {

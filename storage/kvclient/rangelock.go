@@ -176,16 +176,16 @@ func (t *Txn) ProtectRanges(locks []RangeLock, ts uint64) {
 }
 
 // RelyOnLocks records that the transaction does something that may be right only while it holds its locks, such as a read without
-// one. Commit then fails with *SerializationError if a store has lost a lock, and another transaction may have had a conflicting one
-// since. It has no effect before Weigh has been called and the transaction has locks. It is safe for concurrent use.
+// one. Commit then fails with *SerializationError if a store has lost a lock, and another transaction may have had a conflicting
+// one since. It has no effect before Weigh has been called and the transaction has locks. It is safe for concurrent use.
 func (t *Txn) RelyOnLocks() {
 	if n := t.ranges.weighed.Load(); t.pess != nil && (n > 1 || n == 1 && t.ranges.requested.Load()) {
 		t.ranges.uninterrupted.Store(true)
 	}
 }
 
-// Weigh counts the keys that the transaction has written or locked. Of the transactions in a deadlock that have been weighed, a much
-// lighter one fails in place of the one that closes the cycle.
+// Weigh counts the keys that the transaction has written or locked. Of the transactions in a deadlock that have been weighed, a
+// much lighter one fails in place of the one that closes the cycle.
 func (t *Txn) Weigh() { t.ranges.weighed.Store(max(t.ranges.weighed.Load(), int64(1+t.Len()))) }
 
 // weight returns the weight of a request for so many keys or ranges.

@@ -17,8 +17,8 @@ import (
 )
 
 // A lost lock is usually harmless if its keys are unchanged at commit, because the transaction might as well have taken it then.
-// That is not so if the transaction has relied on it, as by a read without locks. Its commit then carries storage.Uninterrupted, and
-// fails if another transaction may have had a conflicting lock in the meantime:
+// That is not so if the transaction has relied on it, as by a read without locks. Its commit then carries storage.Uninterrupted,
+// and fails if another transaction may have had a conflicting lock in the meantime:
 //
 //	the transaction began      a lock that it does not hold
 //	-------------------------  -----------------------------------------------------------------------------------------

@@ -31,7 +31,8 @@ func (w waitTest) interruptedKey(txn uint64, key string) bool {
 func (w waitTest) interruptedRange(txn uint64, start, end string) bool {
 	ranges := []storage.ReadRange{{Start: []byte(start), End: []byte(end), Mode: storage.RangeShared, TS: txn}}
 	req := &kvrpcpb.PessimisticLockRequest{
-		Context: storagetest.Context(), StartVersion: txn, WaitTimeout: -1, Mutations: storage.RangeMutations(storage.OpCheckRanges, ranges),
+		Context: storagetest.Context(), StartVersion: txn, WaitTimeout: -1,
+		Mutations: storage.RangeMutations(storage.OpCheckRanges, ranges),
 	}
 	storage.SetUninterruptedCheck(req, true)
 	resp, err := w.m.PessimisticLock(context.Background(), req)
