@@ -42,3 +42,17 @@ func TestParseLongJSON(t *testing.T) {
 	require.Less(t, allocated(func() { _, err = ParseJSON(text) }), len(text)/100)
 	require.ErrorIs(t, err, errJSONTooLarge)
 }
+
+func TestPlacesInJSON(t *testing.T) {
+	parse := func(text string) []byte {
+		bin, err := ParseJSON([]byte(text))
+		require.NoError(t, err)
+		return bin
+	}
+	path, err := ParseJSONPath([]byte("$.*[0]"))
+	require.NoError(t, err)
+	places, found, err := PlacesInJSON(parse(`{"a b": [true], "c": [{"d": 1}], "e": 2}`), path)
+	require.NoError(t, err)
+	require.Equal(t, [][]byte{[]byte(`$."a b"[0]`), []byte("$.c[0]")}, places)
+	require.Equal(t, [][]byte{parse("true"), parse(`{"d": 1}`)}, found)
+}

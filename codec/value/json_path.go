@@ -340,7 +340,7 @@ func (p JSONPlace) AppendPath(dst []byte) []byte {
 	dst = append(dst, '$')
 	for _, step := range p {
 		if step.Parent.IsObject() {
-			dst = appendJSONKey(append(dst, '.'), step.Parent.Key(step.Index))
+			dst = AppendJSONKey(append(dst, '.'), step.Parent.Key(step.Index))
 		} else {
 			dst = append(strconv.AppendInt(append(dst, '['), int64(step.Index), 10), ']')
 		}
@@ -355,8 +355,20 @@ func (n JSONNode) EachAt(path *JSONPath, visit func(JSONPlace, JSONNode)) error 
 	return m.matchPath(n.v, path)
 }
 
-// appendJSONKey appends a member's name as paths have it: in quotes unless it is an identifier.
-func appendJSONKey(dst, key []byte) []byte {
+// PlacesInJSON returns copies of the values at a path, and their canonical paths; see JSONNode.EachAt.
+func PlacesInJSON(bin []byte, path *JSONPath) (places, found [][]byte, err error) {
+	root, err := ReadJSON(bin)
+	if err != nil {
+		return nil, nil, err
+	}
+	err = root.EachAt(path, func(place JSONPlace, n JSONNode) {
+		places, found = append(places, place.AppendPath(nil)), append(found, n.AppendDocument(nil))
+	})
+	return places, found, err
+}
+
+// AppendJSONKey appends a member's name as paths have it: in quotes unless it is an identifier.
+func AppendJSONKey(dst, key []byte) []byte {
 	for k, c := range key {
 		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' || c == '$' || c >= 0x80
 		if !letter && (k == 0 || !isDigit(c)) {
