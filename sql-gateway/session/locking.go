@@ -63,6 +63,7 @@ func (e *execution) lockRows(intent transaction.Intent, lock record.Lock, q *exe
 	*st = transaction.Statement{
 		Txn: e.txn, Access: e.reads.Access, Lock: lock, UndoTo: undoTo, Inner: e.s.txn.Inner(), Rerunnable: e.rerunnable,
 		Sources: e.sources(intent), Session: e, IntentWait: record.ExclusiveLock(e.s.vars).Wait,
+		SemiConsistent: e.isSemiConsistent(),
 	}
 	if st.Intent = intent; q != nil {
 		if st.Query = q; q.SkipsLocked {

@@ -58,6 +58,17 @@ func (e *execution) sources(intent transaction.Intent) transaction.Sources {
 	return transaction.NoSources
 }
 
+// isSemiConsistent reports whether the statement is an UPDATE that tests each row of one table as it reads it. InnoDB waits for all
+// rows that it joins or sorts.
+func (e *execution) isSemiConsistent() bool {
+	stmt, ok := e.syntax().(*ast.UpdateStmt)
+	if !ok || !e.txn.KeepsNoRanges() || dml.Joins(stmt) || stmt.Order != nil {
+		return false
+	}
+	throughView := func(t bind.DMLTable) bool { return t.View != nil }
+	return !slices.ContainsFunc(e.targets, throughView) && (stmt.Where == nil || !bind.HasSubquery(stmt.Where))
+}
+
 // sharesNestedReads reports whether the statement is a query of a trigger or function that has to protect what it reads.
 func (e *execution) sharesNestedReads() bool {
 	return e.s.txn.Inner() && isQuery(e.node) && (evaluator{e}).subqueryIntent() == transaction.Latest &&

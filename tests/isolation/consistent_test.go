@@ -84,13 +84,70 @@ func testConsistentReads(t *testing.T, at *site) {
 	assert.Equal(t, fmt.Sprint(sum), ask(t, reader, "SELECT (SELECT SUM(v) FROM entry) FROM account FOR UPDATE"))
 	do(t, rival, "UPDATE entry SET v = 0")
 	assert.Equal(t, fmt.Sprint(sum), ask(t, reader, "SELECT SUM(v) FROM entry"), "later queries keep that snapshot")
-	do(t, reader, "COMMIT", "BEGIN", "SELECT (SELECT SUM(v) FROM entry) FROM account WHERE n < 0 FOR UPDATE")
+	do(t, reader, "COMMIT")
+	testProvisionalSnapshot(t, reader, rival)
 	do(t, rival, "UPDATE entry SET v = 2")
-	assert.Equal(t, "2", ask(t, reader, "SELECT MAX(v) FROM entry"), "an empty result takes no snapshot")
-	do(t, reader, "COMMIT", "BEGIN", "SELECT n FROM account")
+	do(t, reader, "BEGIN", "SELECT n FROM account")
 	do(t, rival, "UPDATE entry SET v = 3", "ALTER TABLE entry ADD KEY added (u, v)")
 	assert.Equal(t, "2", ask(t, reader, "SELECT (SELECT v FROM entry WHERE id = 1) FROM account FOR UPDATE"), "beside a new index")
 	do(t, reader, "COMMIT")
+}
+
+// testProvisionalSnapshot shows what follows a locking read that returns no row. InnoDB has taken the snapshot then if its plan has
+// read an unlocked table. Scree gives an answer only if it is right in both cases.
+func testProvisionalSnapshot(t *testing.T, reader, rival *sql.Conn) {
+	const (
+		unread = "SELECT (SELECT SUM(v) FROM entry) FROM account WHERE n < 0 FOR UPDATE"
+		read   = "SELECT COUNT(*) FROM account WHERE id IN (SELECT account FROM entry WHERE v = 7) GROUP BY id FOR UPDATE"
+	)
+	do(t, reader, "BEGIN", unread, unread)
+	do(t, rival, "INSERT INTO later VALUES (1)")
+	assert.Equal(t, "1", ask(t, reader, "SELECT COUNT(*) FROM later"), "another table has changed")
+	for _, c := range []struct{ first, second, onInnoDB string }{
+		{unread, "SELECT MAX(v) FROM entry", "7"},
+		{read, "SELECT MAX(v) FROM entry", "0"},
+		{read, "SELECT (SELECT MAX(v) FROM entry) FROM account FOR UPDATE", "0"},
+	} {
+		do(t, reader, "COMMIT")
+		do(t, rival, "UPDATE entry SET v = 0")
+		do(t, reader, "BEGIN", c.first)
+		do(t, rival, "UPDATE entry SET v = 7")
+		var got string
+		if err := reader.QueryRowContext(t.Context(), c.second).Scan(&got); err != nil {
+			assert.EqualValues(t, 1213, errorCode(err), c)
+		} else {
+			assert.Equal(t, c.onInnoDB, got, c)
+		}
+	}
+	do(t, reader, "COMMIT")
+}
+
+// testSemiConsistentUpdates shows which statements wait for an uncommitted row under READ COMMITTED, and then change it.
+func testSemiConsistentUpdates(t *testing.T, at *site) {
+	at.resetDatabase(t)
+	s := &sessions{site: at, watch: map[string]*sql.Conn{}, conns: map[string]*sql.Conn{}, started: map[string]chan string{}}
+	rival, writer := s.conn(t, "rival"), s.conn(t, "writer")
+	do(t, rival, "CREATE TABLE users (id INT PRIMARY KEY, banned INT)", "INSERT INTO users VALUES (1, 1), (2, 0)",
+		"CREATE TABLE logins (id INT PRIMARY KEY, user INT, active INT, at INT)", "CREATE TABLE indexed LIKE logins",
+		"ALTER TABLE indexed ADD KEY (user)")
+	do(t, writer, "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED")
+	for _, begin := range []string{"DO 0", "BEGIN"} {
+		for _, c := range []struct{ table, where string }{
+			{"indexed", "active = 1 AND user IN (SELECT id FROM users WHERE banned = 1)"},
+			{"logins", "EXISTS (SELECT 1 FROM users u WHERE u.id = user AND banned = 1)"},
+			{"logins", "user = 1 AND active = 1 ORDER BY at LIMIT 100"},
+		} {
+			insert := "INSERT INTO " + c.table + " VALUES "
+			do(t, rival, "DELETE FROM "+c.table, insert+"(1, 1, 1, 1), (2, 2, 1, 2), (3, 2, 1, 3), (4, 2, 0, 4)")
+			do(t, rival, "BEGIN", insert+"(9, 1, 1, 9)")
+			do(t, writer, begin)
+			require.Equal(t, "waits", s.start(t, "writer", writer, "UPDATE "+c.table+" SET active = 0 WHERE "+c.where), c)
+			do(t, rival, "COMMIT")
+			assert.NotContains(t, <-s.started["writer"], "ERROR", c)
+			do(t, writer, "COMMIT")
+			assert.Equal(t, "0", ask(t, rival, "SELECT SUM(active) FROM "+c.table+" WHERE user = 1"), c)
+		}
+	}
 }
 
 // viewLocks has the queries of views, and whether a locking clause on the view locks the rows of t and of u.

@@ -30,7 +30,7 @@ type consistentReads struct {
 }
 
 // beginConsistentReads follows the choice of an attempt's timestamp. early is set if the last attempt ended with errEarlySnapshot.
-func (s *Statement) beginConsistentReads(early bool) {
+func (s *Statement) beginConsistentReads(ctx context.Context, early bool) error {
 	in := s.Txn.situation(s.Intent)
 	in.nested = s.Inner
 	switch how := in.consistentRead(s.Sources, s.Query != nil && s.Sources != InsertSources); {
@@ -42,13 +42,22 @@ func (s *Statement) beginConsistentReads(early bool) {
 		s.Txn.AdvanceSnapshot()
 		s.Search.consistent = consistentReads{how: heldSnapshot, took: !s.Txn.fixed.Swap(true)}
 	}
+	if !s.Search.consistent.took {
+		return nil
+	}
+	return s.Txn.validateProvisionalReads(ctx)
 }
 
-// endConsistentReads follows an attempt. One that has failed, or found no row, gives up the snapshot that it has taken: InnoDB may
-// not have read its unlocked tables at all, and the transaction may go on to wait for other locks.
+// endConsistentReads follows an attempt. One that has failed gives up the snapshot that it has taken. For one that has found no
+// row, that snapshot becomes provisional, unless it has read too many ranges to remember.
 func (s *Statement) endConsistentReads(err error) {
-	if s.Search.consistent.took && (err != nil || s.FoundNothing) {
+	switch c := &s.Search.consistent; {
+	case !c.took:
+	case err != nil || s.FoundNothing && s.Txn.readCommitted:
 		s.Txn.fixed.Store(false)
+	case s.FoundNothing && len(c.ranges) <= rangesPerBatch:
+		s.Txn.fixed.Store(false)
+		s.Txn.provisional.add(c.ranges, s.Txn.SnapshotTS())
 	}
 }
 
@@ -66,7 +75,10 @@ func (s *Search) ValidatesSource(def *schema.Table) bool {
 // Transaction.InSnapshot.
 func (s *Search) ConsistentRead(ctx context.Context, ranges []kvclient.KeyRange) (inSnapshot bool, err error) {
 	s.st.Txn.recordAction(unsearchedRead, s.st.Intent)
-	if s.consistent.how == heldSnapshot {
+	if c := &s.consistent; c.how == heldSnapshot {
+		if c.took {
+			c.record(ranges)
+		}
 		return true, nil
 	}
 	return false, s.ValidateLater(ctx, ranges...)
@@ -81,10 +93,14 @@ func (s *Search) ValidateLater(ctx context.Context, ranges ...kvclient.KeyRange)
 		}
 		c.ts = txn.ReadTS()
 	}
+	c.record(ranges)
+	return nil
+}
+
+func (c *consistentReads) record(ranges []kvclient.KeyRange) {
 	if len(c.ranges) <= rangesPerBatch {
 		c.ranges = append(c.ranges, ranges...)
 	}
-	return nil
 }
 
 // InSnapshot calls read with the snapshot as the read timestamp.
@@ -120,8 +136,9 @@ func (s *Search) confirmConsistentReads(ctx context.Context) error {
 	case c.how == validatedSources:
 		return nil
 	}
-	if c.took = !txn.fixed.Swap(true); c.took {
-		txn.AdvanceSnapshot()
+	if c.took = !txn.fixed.Swap(true); !c.took {
+		return nil
 	}
-	return nil
+	txn.AdvanceSnapshot()
+	return txn.validateProvisionalReads(ctx)
 }

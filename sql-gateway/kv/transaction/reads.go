@@ -44,6 +44,9 @@ func (t *Transaction) situation(intent Intent) situation {
 	return in
 }
 
+// KeepsNoRanges reports whether the transaction only waits for the ranges that it searches, as under READ COMMITTED.
+func (t *Transaction) KeepsNoRanges() bool { return t.ranges && t.noGapLocks }
+
 // LockKind returns how the transaction protects the rows that are read with the given intent.
 func (t *Transaction) LockKind(intent Intent) LockKind { return t.situation(intent).policy().lock }
 
@@ -190,7 +193,7 @@ func (s *State) renewSnapshot(ctx context.Context) error {
 		return s.LockError(ctx, err)
 	}
 	s.txn.known = known
-	return nil
+	return s.LockError(ctx, s.txn.validateProvisionalReads(ctx))
 }
 
 // Knows reports whether def is known to have existed under its name when the snapshot was taken. If not, the schema at the

@@ -121,7 +121,7 @@ func (s *Search) table(id int64) *TableSearch {
 	case schema.IsTemporary(id):
 		t.ignored = true
 	case target:
-		t.passesLocked = s.how == awaitRanges && st.Sources == UpdateSources
+		t.passesLocked = s.how == awaitRanges && st.SemiConsistent
 	case st.Txn.noGapLocks && st.Sources == UpdateSources && s.how == checkRanges: // its commit takes the place of validatedSources
 	case st.Txn.noGapLocks:
 		t.ignored, t.lasting = st.Sources < AllSources, true

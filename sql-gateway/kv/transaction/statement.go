@@ -44,6 +44,8 @@ type Statement struct {
 	// Rerunnable is true if the session runs the statement again after a conflict of its optimistic transaction.
 	Rerunnable bool
 	Sources    Sources
+	// SemiConsistent is set for an UPDATE that InnoDB lets pass locked rows under READ COMMITTED; see TableSearch.PassesLocked.
+	SemiConsistent bool
 	// FoundNothing is set by the attempt of a locking read if its result is empty.
 	FoundNothing bool
 	Session
@@ -96,7 +98,9 @@ func (s *Statement) Run(ctx context.Context, try func() (record.Keys, error)) er
 			return err
 		}
 		if s.Search != nil {
-			s.beginConsistentReads(early)
+			if err := s.beginConsistentReads(ctx, early); err != nil {
+				return err
+			}
 		}
 		reads := s.Txn.ReadSavepoint()
 		err := s.attempt(ctx, p.lock, try)

@@ -46,6 +46,7 @@ type Transaction struct {
 	fixed         atomic.Bool      // the client depends on the snapshot; see RecordRead
 	known         *schema.Snapshot // a schema that is not newer than the snapshot; see Knows
 	overtaken     overtakenRows
+	provisional   provisionalReads
 	since         time.Time
 	savepoints    []savepoint
 	// declaredTo is a savepoint before which all writes are locked or declared; see exposeWrites.
