@@ -1,8 +1,6 @@
 package session
 
 import (
-	"github.com/pingcap/tipb/go-tipb"
-
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
@@ -83,40 +81,18 @@ func (s *Session) fromClient(text string) string {
 	return text
 }
 
-// paramsFromClient converts the text parameters of a prepared statement to UTF-8, in place. It assigns them the connection's
-// collation, as string literals have.
+// paramsFromClient converts the text parameters of a prepared statement to UTF-8, in place.
 func (s *Session) paramsFromClient(params []wire.Param) {
 	set := s.clientCharset()
 	if set == nil {
 		return
 	}
-	co, err := value.CollationByName(s.vars.At(sysvar.CollationConnection).Text)
-	if err != nil {
-		return
-	}
 	for i, p := range params {
 		if p.Value.Kind() == datum.Bytes && p.Type.Tp == column.TypeVarString && p.Type.Charset != "binary" {
 			text, _ := set.AppendDecoded(nil, p.Value.Bytes())
-			ft := *p.Type
-			ft.Charset, ft.Collate = co.Charset, co.FieldTypeID()
-			params[i] = wire.Param{Value: datum.NewBytes(text), Type: &ft}
+			params[i].Value = datum.NewBytes(text)
 		}
 	}
-}
-
-// parameterType returns the type that a variable of type ft has in EXECUTE ... USING. Text gets the connection's collation, as a
-// literal has, unless that character set lacks some of its characters.
-func (s *Session) parameterType(d datum.Datum, ft *tipb.FieldType) *tipb.FieldType {
-	if d.Kind() != datum.Bytes || ft.Charset == "binary" {
-		return ft
-	}
-	co, err := value.CollationByName(s.vars.At(sysvar.CollationConnection).Text)
-	if err != nil || co.FieldTypeID() == ft.Collate || !charset.Find(co.Charset).Has(d.Bytes()) {
-		return ft
-	}
-	text := *ft
-	text.Charset, text.Collate = co.Charset, co.FieldTypeID()
-	return &text
 }
 
 // nameFromClient converts an identifier from the client's character set to UTF-8.

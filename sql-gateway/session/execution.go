@@ -29,6 +29,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
@@ -203,7 +204,7 @@ func (e *execution) initPlanContext(c *bind.Context) {
 		KeepsLocks: e.effect == effect.WritesRows || e.s.txn.MultiStatement(), LocksReads: e.s.txn.LocksReads(),
 		LocksSources: e.sharesNestedReads(),
 		AsOf:         e.s.txn.Historical(), Records: &e.reads, Keys: &e.reads, Shows: e.s.showsColumn, Views: statementViews{e},
-		Params: in.values, ParamTypes: in.types, ParamsAreVariables: e.inProgram,
+		Params: in.values, ParamTypes: in.types, Markers: e.markerKind(),
 	}
 	if c.RangeLocks = e.s.txn.UsesRangeLocks() && !e.hasAsOf; c.RangeLocks {
 		c.KeepsLocks = true // a locking read by itself waits too
@@ -214,6 +215,16 @@ func (e *execution) initPlanContext(c *bind.Context) {
 	if e.hasAsOf {
 		c.WithoutAsOf = errMixedAsOf
 	}
+}
+
+func (st *statement) markerKind() scalar.MarkerKind {
+	switch {
+	case st.inProgram:
+		return scalar.VariableMarkers
+	case st.prepared:
+		return scalar.ClientMarkers
+	}
+	return scalar.LiteralMarkers
 }
 
 // unlockedContext is planContext for a statement that does not run: it takes no locks and reads no rows.

@@ -24,7 +24,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/paramtype"
-	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -255,7 +254,7 @@ func (s *Session) resolve(st *statement) (*statement, error) {
 		if v.ft == nil {
 			v.ft = untypedNull
 		}
-		params[i] = wire.Param{Value: v.val, Type: s.parameterType(v.val, v.ft)}
+		params[i] = wire.Param{Value: v.val, Type: v.ft}
 	}
 	if err := p.parse(); err != nil {
 		return st, err
@@ -273,29 +272,24 @@ func (s *Session) findPrepared(name, command string) (*prepared, error) {
 	return p, nil
 }
 
-// ParamTypes implements wire.Statement. It infers each parameter's type from the column or expression that the parameter is
-// compared with or assigned to. Drivers of other protocols convert their values to these types; the statement accepts any type.
+// ParamTypes implements wire.Statement. Each parameter has the type of its place, if that has one. Drivers of other protocols
+// convert their values to these types; the statement accepts any type.
 func (p *prepared) ParamTypes(ctx context.Context) []*tipb.FieldType {
 	types := make([]*tipb.FieldType, p.markers)
 	if p.markers == 0 || p.parse() != nil {
 		return types // execution reports the parse error
 	}
+	c := p.s.newExecution(ctx, p.with(placeholders(p.markers, p.limits)), new(measurement), nil, 1).unlockedContext()
+	c.AsOf = c.AsOf || mayContainAsOf(p.text)
+	_ = executor.Guarded(func() error {
+		paramtype.Infer(c, p.node)
+		return nil
+	})
+	for i := range types {
+		types[i] = c.PlaceType(i)
+	}
 	for _, i := range p.limits {
 		types[i] = intParam(0).Type
-	}
-	params := placeholders(p.markers, p.limits)
-	for pass := 0; pass < 2 && slices.Contains(types, nil); pass++ {
-		for i, ft := range types {
-			if ft != nil && scalar.EvalOf(ft) == scalar.EvalInt { // with NULL, a + ? would not be an integer
-				params[i] = intParam(1)
-			}
-		}
-		c := p.s.newExecution(ctx, p.with(params), new(measurement), nil, 1).unlockedContext()
-		c.AsOf = c.AsOf || mayContainAsOf(p.text)
-		_ = executor.Guarded(func() error {
-			paramtype.Infer(c, p.node, types, pass == 0)
-			return nil
-		})
 	}
 	return types
 }

@@ -128,7 +128,7 @@ func (e txnControl) setSnapshot(val string) error {
 	}
 	ts, err := parseID(val)
 	if err != nil {
-		ts, err = evaluator(e).timestamp(ast.NewValueExpr(val, mysql.DefaultCharset, mysql.DefaultCollationName))
+		ts, err = evaluator(e).timestamp(ast.NewValueExpr(val, "", ""))
 	}
 	if err != nil {
 		return err

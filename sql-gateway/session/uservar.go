@@ -17,11 +17,10 @@ type userVar struct {
 	ft  *tipb.FieldType
 }
 
-// The types of JSON and temporal values, which a user variable stores as text. For temporal values MySQL uses latin1_swedish_ci,
-// which is also case-insensitive.
+// The types of JSON and temporal values, which a user variable stores as text.
 var (
-	jsonTextType = &tipb.FieldType{Tp: column.TypeLongBlob, Flen: column.UnspecifiedLength, Charset: "utf8mb4", Collate: -46}
-	timeTextType = &tipb.FieldType{Tp: column.TypeVarString, Flen: column.UnspecifiedLength, Charset: "utf8mb4", Collate: -45}
+	jsonTextType = scalar.FixedText(scalar.FromJSON, column.UnspecifiedLength)
+	timeTextType = scalar.FixedText(scalar.FromTimeVariable, len("2006-01-02 15:04:05.000000"))
 )
 
 // newUserVar converts a value for a user variable, which holds numbers and strings only: JSON, times, ENUM and SET become text,

@@ -61,7 +61,7 @@ OK, 1 rows affected
 OK, 1 rows affected
 OK, 0 rows affected
 
-# In a view or a table's definition a cast is utf8mb4_bin, which conflicts with no column's collation.
+# In a view or a table's definition a cast has the default collation, which yields to a column's. MySQL refuses that mix.
 ours
 SET NAMES utf8mb3;
 CREATE VIEW casts AS SELECT CAST(b AS CHAR) = 'A' AS x, CAST(b AS CHAR CHARSET utf8mb4) = 'A' AS y, u = CAST(id AS CHAR) AS z FROM t WHERE id = 1;
@@ -73,11 +73,11 @@ SET NAMES utf8mb4 COLLATE utf8mb4_0900_ai_ci;
 ----
 OK, 0 rows affected
 OK, 0 rows affected
-0	0	0
+1	1	0
 OK, 0 rows affected
 OK, 2 rows affected
 1	0
-0	0
+0	1
 OK, 0 rows affected
 
 # JSON_SEARCH compares in the collation of a pattern that is not a literal. FIELD compares the text of JSON in utf8mb4_bin.

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -69,5 +68,5 @@ func (s *Statement) sourceValue(a *catalog.TemporaryAlteration, c *schema.Column
 	if err != nil || v.IsNull() {
 		return nil, err
 	}
-	return ast.NewValueExpr(string(v.AppendText(nil, c.Type)), mysql.DefaultCharset, mysql.DefaultCollationName), nil
+	return ast.NewValueExpr(string(v.AppendText(nil, c.Type)), "", ""), nil
 }

@@ -46,7 +46,7 @@ func (s *Statement) Resolve() (run func(context.Context) (wire.OK, error), share
 		s.addDefaultCollations(s.Node)
 		return do(schema.Session{
 			Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(),
-			Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), ExprCollation: s.exprCollation,
+			Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), StoredExpr: s.storedExpr,
 		}.In(ctx))
 	}, !r.private, nil
 }

@@ -159,9 +159,9 @@ func (s *Statement) jobSettings() catalog.Settings {
 	return catalog.Settings{SQLMode: s.Vars.Text("sql_mode"), TimeZone: s.Vars.Text("time_zone"), Now: s.Now.UnixMicro()}
 }
 
-// exprCollation returns the collation to record for an expression of a table. As in MySQL, its literals have the default
+// storedExpr returns the text and the collation to record for an expression of a table. As in MySQL, its literals have the default
 // collation of utf8mb4 and not the connection's: SHOW CREATE TABLE prints them as _utf8mb4'...', and a dump has to keep their
 // meaning.
-func (s *Statement) exprCollation(t *schema.Table, text string) (string, error) {
-	return bind.ExprCollation(t, text, s.Vars.Text(schema.UTF8MB4Collation))
+func (s *Statement) storedExpr(t *schema.Table, text string) (stored, collation string, err error) {
+	return bind.StoredExpr(t, text, s.Vars.Text)
 }

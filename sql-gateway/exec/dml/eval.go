@@ -55,8 +55,8 @@ type rowExpr struct {
 }
 
 // compile translates an expression, unless an earlier execution has. Subqueries that no column decides run now, and see nothing of what the
-// statement writes later.
-func (ev *evaluator) compile(node ast.ExprNode) (*rowExpr, error) {
+// statement writes later. to is the type of the column that it is assigned to, or nil.
+func (ev *evaluator) compile(node ast.ExprNode, to *tipb.FieldType) (*rowExpr, error) {
 	env := ev.tg.env
 	kept := env.Kept
 	if len(ev.more) > 0 { // columns that are not the table's may be others next time
@@ -64,6 +64,9 @@ func (ev *evaluator) compile(node ast.ExprNode) (*rowExpr, error) {
 	}
 	run, err := kept.begin(env.Plan, ev.tg.table, node)
 	if run == nil && err == nil {
+		if to != nil {
+			env.Plan.Assigns(node, to)
+		}
 		if bind.HasSubquery(node) {
 			return ev.compileQuery(node)
 		}
@@ -84,7 +87,8 @@ func (ev *evaluator) compile(node ast.ExprNode) (*rowExpr, error) {
 
 // rebinder returns a function that compiles node, which has no subquery, with the values that variables have at each call. The
 // result is valid until the next call.
-func (ev *evaluator) rebinder(node ast.ExprNode) func() (*rowExpr, error) {
+func (ev *evaluator) rebinder(node ast.ExprNode, to *tipb.FieldType) func() (*rowExpr, error) {
+	ev.tg.env.Plan.Assigns(node, to)
 	var program *planner.RowProgram
 	var run *scalar.Run
 	return func() (_ *rowExpr, err error) {

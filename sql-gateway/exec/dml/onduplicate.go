@@ -46,7 +46,7 @@ func newDupUpdater(ctx context.Context, in *inserter, stmt *ast.InsertStmt, sour
 		to := assignment{column: col, isDefault: true}
 		if d, ok := a.Expr.(*ast.DefaultExpr); !ok || d.Name != nil {
 			node := convert.AssignedExpr(&in.tg.fields[col].Field, a.Expr)
-			e, err := u.eval.compile(node)
+			e, err := u.eval.compile(node, in.tg.fields[col].ft)
 			if err != nil {
 				return nil, err
 			}
@@ -57,7 +57,7 @@ func newDupUpdater(ctx context.Context, in *inserter, stmt *ast.InsertStmt, sour
 				in.env.Plan.Expr.Warnings.Add(value.Errorf(mysql.ErrUnknown,
 					"The value for column '%s' has a subquery, and so does not see the variables that this statement assigns", a.Column.Name.O))
 			default:
-				to.rebind, u.readsAssigned, in.maker.rowByRow = u.eval.rebinder(node), true, true
+				to.rebind, u.readsAssigned, in.maker.rowByRow = u.eval.rebinder(node, in.tg.fields[col].ft), true, true
 			}
 		}
 		u.set.add(to, 0)

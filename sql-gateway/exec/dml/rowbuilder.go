@@ -57,7 +57,7 @@ func (b *RowBuilder) Compile(node ast.ExprNode, extra []logical.Field) (*Expr, e
 			b.eval.add(f)
 		}
 	}
-	e, err := b.eval.compile(node)
+	e, err := b.eval.compile(node, nil)
 	if err != nil {
 		return nil, err
 	}

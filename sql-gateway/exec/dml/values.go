@@ -135,7 +135,7 @@ func (m *rowMaker) setExpr(r []datum.Datum, col int, e ast.ExprNode) error {
 	if m.eval == nil {
 		m.eval = newEvaluator(m.ctx, m.tg, false)
 	}
-	compiled, err := m.eval.compile(e)
+	compiled, err := m.eval.compile(e, m.tg.fields[col].ft)
 	if err != nil {
 		return err
 	}

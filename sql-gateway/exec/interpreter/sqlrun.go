@@ -179,14 +179,15 @@ func (d *Diagnostic) item(name string) Value {
 
 var intType = newType(column.TypeLongLong, "binary", mysql.BinaryDefaultCollationID)
 
-func textValue(s string) Value {
-	return Value{Datum: datum.NewString(s), Type: newType(column.TypeVarchar, mysql.DefaultCharset, mysql.DefaultCollationID)}
-}
+// textType has no collation, and so gets the connection's from the binder.
+var textType = newType(column.TypeVarchar, mysql.DefaultCharset, 0)
+
+func textValue(s string) Value { return Value{Datum: datum.NewString(s), Type: textType} }
 
 // text formats v as a string.
 func (v Value) text() string {
 	if v.Type == nil {
-		return string(v.AppendText(nil, newType(column.TypeVarchar, mysql.DefaultCharset, mysql.DefaultCollationID)))
+		return string(v.AppendText(nil, textType))
 	}
 	return string(v.AppendText(nil, v.Type))
 }

@@ -10,10 +10,12 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // loadAssigner runs the SET clause of LOAD DATA. The variables that fields go to are columns behind those of the table, so that
@@ -22,14 +24,13 @@ type loadAssigner struct {
 	builder *dml.RowBuilder
 	table   *dml.Table
 	vars    []datum.Datum
-	names   []string // of vars
+	names   []string             // of vars
+	text    scalar.TextCollation // of vars
+	varType *tipb.FieldType
 	set     []loadAssignment
 	group   loadGroup
 	kept    map[int]bool // stored generated columns that the statement supplies; see keepStored
 }
-
-// loadVariable is the type of the variables.
-var loadVariable = &tipb.FieldType{Tp: int32(column.TypeVarString), Flen: -1, Decimal: -1, Collate: -46, Charset: "utf8mb4"}
 
 type loadAssignment struct {
 	column int
@@ -44,14 +45,46 @@ type loadAssignment struct {
 	isText  bool // of the session's character set
 }
 
-// variable is the place of a user variable among those that fields go to.
+// variable is the place of a user variable among those that fields go to. name is in lower case, and begins with @.
 func (a *loadAssigner) variable(name string) int {
-	name = "@" + strings.ToLower(name)
 	if i := slices.Index(a.names, name); i >= 0 {
 		return i
 	}
 	a.names, a.vars = append(a.names, name), append(a.vars, datum.Datum{})
 	return len(a.names) - 1
+}
+
+// store assigns a field to a variable, which aliases its text.
+func (a *loadAssigner) store(variable int, from loadField) {
+	if a.vars[variable] = (datum.Datum{}); !from.null {
+		a.vars[variable] = datum.NewBytes(from.text)
+	}
+}
+
+// setCollation gives the variables their type. set is the character set that the statement names, or nil.
+func (a *loadAssigner) setCollation(vars scalar.Vars, set *string) (err error) {
+	named := ""
+	if set != nil {
+		named = *set
+	}
+	if a.text, err = scalar.CollationOf(scalar.FromFile, named, scalar.TextSettings{Vars: vars}); err != nil {
+		return err
+	}
+	like := a.text.Type
+	a.varType = &tipb.FieldType{Tp: column.TypeVarString, Flen: -1, Decimal: -1, Collate: like.Collate, Charset: like.Charset}
+	return nil
+}
+
+// ignoredField is the variable that receives the fields for generated columns. A user variable has no capital letters.
+const ignoredField = "@Ignored"
+
+// publish assigns the fields of the current record to the variables of the session, which may be nil.
+func (a *loadAssigner) publish(session expr.Session) {
+	for i, name := range a.names {
+		if session != nil && name != ignoredField {
+			session.SetUserVar(name[1:], a.vars[i].Clone(), a.varType)
+		}
+	}
 }
 
 // compile translates the clause, of which columns are the targets.
@@ -62,7 +95,7 @@ func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, clause
 	a.table, a.builder = table, builder
 	var variables []logical.Field
 	for _, name := range a.names {
-		variables = append(variables, logical.Field{Name: name, Type: loadVariable})
+		variables = append(variables, logical.Field{Name: name, Type: a.varType, Yields: a.text.Yields})
 	}
 	for i, item := range clause {
 		next := loadAssignment{column: columns[i], copied: a.copyOf(item.Expr)}

@@ -97,6 +97,11 @@ func (p *loadPart) parseColumns() bool {
 				return false
 			}
 		}
+		for i, field := range c.fields[max(len(c.fields)-width, 0):] {
+			if to := p.into[i]; to.column < 0 {
+				p.assign.store(to.variable, field)
+			}
+		}
 	}
 	return true
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
@@ -49,11 +50,11 @@ func (g *loadGroup) addInputs(e *dml.Expr, columns int) bool {
 }
 
 // bindFields maps each input to its field. into holds the destination of each field, and columns is the number of the table's
-// columns.
-func (g *loadGroup) bindFields(into []loadColumn, columns int) {
+// columns. ft is the type of the variables.
+func (g *loadGroup) bindFields(into []loadColumn, columns int, ft *tipb.FieldType) {
 	for i := range g.inputs {
 		in := &g.inputs[i]
-		in.values = column.NewBuilder(loadVariable, groupRows)
+		in.values = column.NewBuilder(ft, groupRows)
 		for f, to := range into {
 			if to.column < 0 && columns+to.variable == in.offset {
 				in.field = f

@@ -117,6 +117,9 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	if l.builder, err = dml.NewRowBuilder(ctx, table, columns, env.Strict && !lenient); err != nil {
 		return nil, err
 	}
+	if err := l.assign.setCollation(env.Plan.Vars, stmt.Charset); err != nil {
+		return nil, err
+	}
 	if err := l.assign.compile(table, l.builder, stmt.ColumnAssignments, assigned); err != nil {
 		return nil, err
 	}
@@ -151,7 +154,8 @@ func (l *loader) columns(table *dml.Table, stmt *ast.LoadDataStmt) (named, assig
 	list, assigned := table.NamedColumns()
 	for field, i := range list {
 		if i < 0 {
-			l.into = append(l.into, loadColumn{-1, l.assign.variable(stmt.ColumnsAndUserVars[field].UserVar.Name)})
+			name := "@" + strings.ToLower(stmt.ColumnsAndUserVars[field].UserVar.Name)
+			l.into = append(l.into, loadColumn{-1, l.assign.variable(name)})
 		} else {
 			l.into, named = append(l.into, loadColumn{column: i}), append(named, i)
 		}
@@ -168,7 +172,7 @@ func (l *loader) columns(table *dml.Table, stmt *ast.LoadDataStmt) (named, assig
 func (l *loader) ignoreGenerated(table *dml.Table) {
 	for i, to := range l.into {
 		if to.column >= 0 && table.Fields[to.column].Generated != nil && !l.assign.kept[to.column] {
-			l.into[i] = loadColumn{-1, l.assign.variable("generated column")}
+			l.into[i] = loadColumn{-1, l.assign.variable(ignoredField)}
 		}
 	}
 }
@@ -228,6 +232,9 @@ func (l *loader) full() bool {
 // flush writes the loader's own chunk and empties it.
 func (l *loader) flush(ctx context.Context, end bool) error {
 	rows := l.rows
+	if len(rows) > 0 {
+		l.assign.publish(l.env.Plan.Expr.Session)
+	}
 	l.rows, l.slab = l.rows[:0], l.slab[:0]
 	return l.write(ctx, rows, nil, end)
 }
@@ -287,6 +294,9 @@ func (l *loader) record(fields []loadField) error {
 			return err
 		}
 	}
+	if l.env.RowByRow { // stored functions may read the variables
+		l.assign.publish(l.env.Plan.Expr.Session)
+	}
 	return l.assign.run(r)
 }
 
@@ -316,11 +326,8 @@ func quickField(f *convert.Field, dst *datum.Datum, from *loadField) bool {
 // field converts what is not converted quickly.
 func (l *loader) field(r []datum.Datum, to loadColumn, from loadField) (err error) {
 	switch {
-	case to.column < 0 && from.null:
-		l.assign.vars[to.variable] = datum.Datum{}
-		return nil
 	case to.column < 0:
-		l.assign.vars[to.variable] = datum.NewBytes(from.text)
+		l.assign.store(to.variable, from)
 		return nil
 	case from.null:
 		return l.builder.Assign(r, to.column, datum.Datum{}, nil)

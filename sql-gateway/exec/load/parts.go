@@ -60,7 +60,7 @@ func (l *loader) newPart(ctx context.Context, env *dml.Env, stmt *ast.LoadDataSt
 	if p.loader, err = newLoader(ctx, own, stmt, strings.NewReader("")); err != nil {
 		return nil, err
 	}
-	p.assign.group.bindFields(p.into, len(p.table.Fields))
+	p.assign.group.bindFields(p.into, len(p.table.Fields), p.assign.varType)
 	p.canEncode = !l.table.HasPartitions && !l.table.HasForeignKeys && !l.table.HasPostings
 	if p.canEncode {
 		p.columns = p.newColumnParser()
@@ -110,6 +110,9 @@ func (l *loader) runParts(ctx context.Context, env *dml.Env, stmt *ast.LoadDataS
 
 // writePart writes the rows of a part that has been built.
 func (l *loader) writePart(ctx context.Context, p *loadPart) error {
+	if len(p.rows) > 0 {
+		p.assign.publish(l.env.Plan.Expr.Session)
+	}
 	write := func() error { return l.write(ctx, p.rows, p.keys, false) }
 	if !p.hasColumns {
 		return write()

@@ -184,7 +184,12 @@ func createTable(ctx context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	text, err := schema.CreateTableTextIn(tbl, next, q.Location(), q.Compatibility())
+	vars := q.PlanContext().Vars
+	shown, err := bind.ShownTable(tbl, func(name string) string { val, _ := vars.SysVar(name, false); return val })
+	if err != nil {
+		return err
+	}
+	text, err := schema.CreateTableTextIn(shown, next, q.Location(), q.Compatibility())
 	if err != nil {
 		return err
 	}

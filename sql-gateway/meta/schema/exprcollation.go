@@ -32,7 +32,7 @@ func (b *tableBuilder) recordCollations() error {
 			continue
 		}
 		var err error
-		if check.Collation, err = b.exprCollation(check.Expr); err != nil {
+		if check.Expr, check.Collation, err = b.storedExpr(check.Expr); err != nil {
 			return err
 		}
 	}
@@ -42,7 +42,7 @@ func (b *tableBuilder) recordCollations() error {
 func (b *tableBuilder) recordColumnCollations(col, was *Column) (err error) {
 	if col.DefaultGenerated == was.DefaultGenerated {
 		col.DefaultCollation = was.DefaultCollation
-	} else if col.DefaultCollation, err = b.exprCollation(col.DefaultGenerated); err != nil {
+	} else if col.DefaultGenerated, col.DefaultCollation, err = b.storedExpr(col.DefaultGenerated); err != nil {
 		return err
 	}
 	if col.Generated == nil {
@@ -51,7 +51,7 @@ func (b *tableBuilder) recordColumnCollations(col, was *Column) (err error) {
 	g := *col.Generated
 	if was.Generated != nil && SameExpr(b.old, was.Generated.Expr, b.Table, g.Expr) {
 		g.Collation = was.Generated.Collation
-	} else if g.Collation, err = b.exprCollation(g.Expr); err != nil {
+	} else if g.Expr, g.Collation, err = b.storedExpr(g.Expr); err != nil {
 		return err
 	}
 	if g != *col.Generated {
@@ -60,9 +60,9 @@ func (b *tableBuilder) recordColumnCollations(col, was *Column) (err error) {
 	return nil
 }
 
-func (b *tableBuilder) exprCollation(text string) (string, error) {
-	if text == "" || b.session.ExprCollation == nil {
-		return "", nil
+func (b *tableBuilder) storedExpr(text string) (stored, collation string, err error) {
+	if text == "" || b.session.StoredExpr == nil {
+		return text, "", nil
 	}
-	return b.session.ExprCollation(b.Table, text)
+	return b.session.StoredExpr(b.Table, text)
 }

@@ -15,7 +15,7 @@ func TestUnchangedExpressionsKeepTheirCollation(t *testing.T) {
 		Checks:  []*Check{old.Checks[0], {Expr: "c"}},
 	}
 	require.False(t, draft.hasExprCollation())
-	session := Session{ExprCollation: func(*Table, string) (string, error) { return collation, nil }}
+	session := Session{StoredExpr: func(_ *Table, text string) (string, string, error) { return text, collation, nil }}
 	require.NoError(t, (&tableBuilder{Table: draft, old: old, session: session}).recordCollations())
 	require.Empty(t, draft.Columns[0].Generated.Collation)
 	require.Empty(t, draft.Checks[0].Collation)

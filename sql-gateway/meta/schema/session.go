@@ -16,8 +16,9 @@ type Session struct {
 	Collation string
 	// Zone is the time zone of TIMESTAMP defaults; nil is UTC.
 	Zone *time.Location
-	// ExprCollation returns the collation to record for a new expression of a table, see Generated.Collation. nil records none.
-	ExprCollation func(t *Table, text string) (string, error)
+	// StoredExpr returns the text and the collation to record for a new expression of a table, see Generated.Collation. nil keeps
+	// the text, and records no collation.
+	StoredExpr func(t *Table, text string) (stored, collation string, err error)
 }
 
 type sessionKey struct{}

@@ -18,7 +18,7 @@ import (
 // builder makes the logical plan of one statement.
 type builder struct {
 	*scalar.Builder
-	// inDefinition is set for the expressions of a table. Their casts do not follow the session's default collations.
+	// inDefinition is set for the expressions of a table.
 	inDefinition bool
 
 	ctx     *Context

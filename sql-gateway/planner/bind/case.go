@@ -15,44 +15,62 @@ import (
 )
 
 func (c *clause) caseWhen(n *ast.CaseExpr) (*scalar.Expr, error) {
-	if n.Value == nil {
-		return c.caseBranches(n, nil)
-	}
-	subject, err := c.build(n.Value)
-	if err != nil {
+	subject, args, err := c.caseOperands(n)
+	switch {
+	case err != nil:
 		return nil, err
+	case subject == nil:
+		return c.caseBranches(nil, args)
 	}
-	return c.b.EvaluateOnce([]*scalar.Expr{subject}, func(once []*scalar.Expr) (*scalar.Expr, error) { return c.caseBranches(n, once[0]) })
+	return c.b.EvaluateOnce([]*scalar.Expr{subject}, func(once []*scalar.Expr) (*scalar.Expr, error) {
+		return c.caseBranches(once[0], args)
+	})
+}
+
+// caseOperands builds the subject of a CASE, which may be nil, and its other operands: WHEN, THEN, ..., [ELSE].
+func (c *clause) caseOperands(n *ast.CaseExpr) (subject *scalar.Expr, args []*scalar.Expr, err error) {
+	compared, results := peers{c: c}, peers{c: c}
+	args = make([]*scalar.Expr, 2*len(n.WhenClauses), 2*len(n.WhenClauses)+1)
+	if n.Value != nil {
+		err = compared.add(n.Value, &subject)
+	}
+	for i, w := range n.WhenClauses {
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case n.Value != nil:
+			err = compared.add(w.Expr, &args[2*i])
+		default:
+			args[2*i], err = c.build(w.Expr)
+		}
+		if err == nil {
+			err = results.add(w.Result, &args[2*i+1])
+		}
+	}
+	if err == nil && n.ElseClause != nil {
+		args = append(args, nil) // within its capacity
+		err = results.add(n.ElseClause, &args[len(args)-1])
+	}
+	if err == nil {
+		err = compared.finish()
+	}
+	if err == nil {
+		err = results.finish()
+	}
+	return subject, args, err
 }
 
 // caseBranches builds a CASE whose WHEN clauses are compared with subject, or are conditions if it is nil.
-func (c *clause) caseBranches(n *ast.CaseExpr, subject *scalar.Expr) (*scalar.Expr, error) {
-	var args []*scalar.Expr
-	for _, w := range n.WhenClauses {
-		cond, err := c.build(w.Expr)
-		if err != nil {
-			return nil, err
-		}
+func (c *clause) caseBranches(subject *scalar.Expr, args []*scalar.Expr) (_ *scalar.Expr, err error) {
+	for i := 0; i+1 < len(args); i += 2 {
 		if subject != nil {
-			cond, err = c.caseMatch(subject, cond)
+			args[i], err = c.caseMatch(subject, args[i])
 		} else {
-			cond, err = c.b.NumericTruth(cond)
+			args[i], err = c.b.NumericTruth(args[i])
 		}
 		if err != nil {
 			return nil, err
 		}
-		result, err := c.build(w.Result)
-		if err != nil {
-			return nil, err
-		}
-		args = append(args, cond, result)
-	}
-	if n.ElseClause != nil {
-		other, err := c.build(n.ElseClause)
-		if err != nil {
-			return nil, err
-		}
-		args = append(args, other)
 	}
 	return c.b.CaseOf(args)
 }

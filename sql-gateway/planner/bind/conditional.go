@@ -107,7 +107,7 @@ func (b *builder) mayFail(n logical.Node) bool {
 
 // nullIf builds NULLIF(a, subquery), which does not evaluate the subquery where a is NULL.
 func (c *clause) nullIf(n *ast.FuncCallExpr) (*scalar.Expr, error) {
-	args, err := c.buildAll(n.Args)
+	args, err := c.buildArguments(n)
 	if err != nil {
 		return nil, err
 	}

@@ -28,8 +28,7 @@ type Context struct {
 	Params     []datum.Datum // values of ? markers
 	// ParamTypes are the types of Params.
 	ParamTypes []*tipb.FieldType
-	// ParamsAreVariables: the markers stand for variables of a stored program, or for NEW and OLD of a trigger.
-	ParamsAreVariables bool
+	Markers    scalar.MarkerKind
 	// KeepsLocks: locks of rows matter, because the statement changes others, or is one of several in a transaction.
 	KeepsLocks bool
 	// LocksReads: blocks without a locking clause have one that says FOR SHARE, as the transaction is SERIALIZABLE.
@@ -70,10 +69,11 @@ type Context struct {
 	Outline *schema.Outline
 	// Underestimate, if not nil, stopped the previous plan of the statement.
 	Underestimate *logical.UnderestimateError
-	// Typed, if not nil, is called with the type of each expression that has been bound, and of each column that UPDATE assigns.
-	Typed func(ast.ExprNode, *tipb.FieldType)
+	// Built, if not nil, is called with each expression that has been bound.
+	Built func(ast.ExprNode, *scalar.Expr)
 
-	view *privilege.View // the view whose query is being bound, or nil
+	view   *privilege.View // the view whose query is being bound, or nil
+	places []place         // of the parameters, by their numbers; nil if none has one
 }
 
 // RecordSampler reads records for the planner, which looks at some before it orders a large join.

@@ -19,6 +19,7 @@ func (c *clause) dateArith(n *ast.FuncCallExpr, add bool) (*scalar.Expr, error) 
 	if !ok {
 		return nil, sqlerr.New(mysql.ErrWrongArguments, n.FnName.L)
 	}
+	c.b.ctx.placeDateArith(n.Args[0], n.Args[1], unit.Unit)
 	args, err := c.buildAll(n.Args[:2])
 	if err != nil {
 		return nil, err
@@ -70,6 +71,9 @@ func (c *clause) timestampArith(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 	unit, ok := n.Args[0].(*ast.TimeUnitExpr)
 	if !ok {
 		return nil, sqlerr.New(mysql.ErrWrongArguments, n.FnName.L)
+	}
+	if n.FnName.L == ast.TimestampAdd {
+		c.b.ctx.placeDateArith(n.Args[2], n.Args[1], unit.Unit)
 	}
 	args, err := c.buildAll(n.Args[1:])
 	if err != nil {

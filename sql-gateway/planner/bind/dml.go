@@ -268,9 +268,6 @@ func (d *dmlBuilder) owner(cn *ast.ColumnName, need account.Privileges, rule pri
 	if err := d.b.useColumn(n, need, rule); err != nil {
 		return nil, 0, err
 	}
-	if typed := d.b.ctx.Typed; typed != nil {
-		typed(&ast.ColumnNameExpr{Name: cn}, n.col.Type)
-	}
 	for _, s := range d.scope.sources {
 		if i := slices.Index(s.cols, n.col); i >= 0 {
 			return s, s.offsets[i], d.b.useColumn(s.names[i], need, rule)
@@ -380,6 +377,7 @@ func (d *dmlBuilder) setItems(list []*ast.Assignment) ([]setItem, error) {
 		if def, ok := astutil.Unparen(a.Expr).(*ast.DefaultExpr); ok && def.Name == nil {
 			continue
 		}
+		d.b.ctx.Assigns(a.Expr, s.table.Columns[off].Type)
 		e, err := d.buildAfter(c, a.Expr, list[:i], items[:i])
 		if err != nil {
 			return nil, err

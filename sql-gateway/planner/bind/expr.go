@@ -48,8 +48,8 @@ type clause struct {
 
 func (c *clause) build(node ast.ExprNode) (*scalar.Expr, error) {
 	e, err := c.buildNode(node)
-	if typed := c.b.ctx.Typed; typed != nil && err == nil {
-		typed(node, e.Type)
+	if built := c.b.ctx.Built; built != nil && err == nil {
+		built(node, e)
 	}
 	return e, err
 }
@@ -240,9 +240,9 @@ func (b *builder) param(p *test_driver.ParamMarkerExpr) (*scalar.Expr, error) {
 	if p.Order < len(b.ctx.ParamTypes) {
 		ft = b.ctx.ParamTypes[p.Order]
 	}
-	e := b.Marker(p.Order, d, ft)
-	if b.ctx.ParamsAreVariables {
-		e = scalar.AsVariable(e)
+	e := b.Marker(b.ctx.Markers, p.Order, d, ft)
+	if at := b.ctx.PlaceType(p.Order); at != nil && !b.ctx.places[p.Order].assigned {
+		return b.InPlace(e, at)
 	}
 	return e, nil
 }
@@ -254,14 +254,11 @@ func (c *clause) binary(n *ast.BinaryOperationExpr) (*scalar.Expr, error) {
 	if n.Op == opcode.LogicAnd || n.Op == opcode.LogicOr {
 		return c.chain(n)
 	}
-	l, err := c.build(n.L)
+	operands, err := c.buildPeers([]ast.ExprNode{n.L, n.R}, 0, isArithmetic(n.Op))
 	if err != nil {
 		return nil, err
 	}
-	r, err := c.build(n.R)
-	if err != nil {
-		return nil, err
-	}
+	l, r := operands[0], operands[1]
 	if n.Op == opcode.LogicXor {
 		return c.b.Logic(tipb.ScalarFuncSig_LogicalXor, "xor", l, r)
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -78,7 +77,7 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 			return c.wasmCall(n, r)
 		}
 	}
-	args, err := c.buildAll(n.Args)
+	args, err := c.buildArguments(n)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +85,7 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 		return c.b.SessionCall(name, nil)
 	}
 	if definer := c.b.ctx.definer(); name == ast.CurrentUser && len(args) == 0 && definer != "" {
-		return c.b.ConstOf(datum.NewString(definer), nil), nil
+		return c.b.SystemText(definer), nil
 	}
 	if e, ok, err := c.b.Session(name, args); ok || err != nil {
 		return e, err
@@ -166,7 +165,7 @@ func (c *clause) charUsing(codes []*scalar.Expr, name string) (*scalar.Expr, err
 	for i, group := range groups {
 		bytes, err := c.charCodes(group)
 		if err == nil {
-			chars[i], err = c.b.ConvertUsing(bytes, name)
+			chars[i], err = c.b.ConvertUsing(scalar.FromIntroducer, bytes, name)
 		}
 		if err != nil {
 			return nil, err
@@ -230,11 +229,14 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 	if n.Tp.IsArray() {
 		return nil, sqlerr.NotSupported("Use of CAST( .. AS .. ARRAY) outside of functional index in CREATE(non-SELECT)/ALTER TABLE or in general expressions")
 	}
+	ft, collation := scalar.FromParserType(n.Tp, c.b.ConnType), scalar.TextCollation{Coercion: 2}
+	if scalar.IsNumeric(ft) && ft.Tp != column.TypeYear {
+		c.b.ctx.place(n.Expr, scalar.ClassType(scalar.EvalOf(ft)))
+	}
 	e, err := c.build(n.Expr)
 	if err != nil {
 		return nil, err
 	}
-	ft := scalar.FromParserType(n.Tp, c.b.ConnType)
 	if n.Tp.GetType() == mysql.TypeTiDBVectorFloat32 || column.IsVector(e.Type) {
 		return c.vectorCast(e, n.Tp, ft)
 	}
@@ -283,9 +285,13 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 		ft.Tp = column.TypeLongLong
 		ft.Flen = scalar.IntLen
 	case scalar.EvalString:
-		if n.ExplicitCharSet && !c.b.inDefinition && !scalar.IsBinaryString(ft) {
-			if like, err := c.b.DefaultType(ft.Charset); err == nil && !scalar.IsBinCollation(like) {
-				ft.Collate = like.Collate
+		if n.ExplicitCharSet && !scalar.IsBinaryString(ft) {
+			named, err := scalar.CollationOf(scalar.FromConversion, ft.Charset, c.b.TextSettings())
+			if err != nil {
+				return nil, err
+			}
+			if !named.Inherits { // otherwise the cast keeps the parser's binary collation
+				ft.Collate, collation = named.Type.Collate, named
 			}
 		}
 		if ft.Flen < 0 {
@@ -308,7 +314,7 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 	if e, err = c.b.Cast(e, scalar.Nullable(ft)); err != nil {
 		return nil, err
 	}
-	return scalar.WithCoercion(e, 2), nil
+	return collation.Apply(e), nil
 }
 
 func (c *clause) castToYear(e *scalar.Expr, ft *tipb.FieldType) (*scalar.Expr, error) {

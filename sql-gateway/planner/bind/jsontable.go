@@ -68,11 +68,8 @@ func (t *jsonTableBuilder) column(c dialect.JSONColumn) (*logical.JSONColumn, er
 	ft := scalar.IntType()
 	if c.Type != nil {
 		var err error
-		collation := mysql.DefaultCollationName
-		if conn := t.b.ConnType; conn.Charset == mysql.DefaultCharset {
-			collation = schema.CollationName(conn)
-		}
-		if ft, err = schema.FieldTypeOf(c.Name, c.Type, mysql.DefaultCharset, collation); err != nil {
+		text := t.b.CollationOf(scalar.FromJSONTable).Type
+		if ft, err = schema.FieldTypeOf(c.Name, c.Type, text.Charset, schema.CollationName(text)); err != nil {
 			return nil, err
 		}
 		if column.IsGeometry(ft) {

@@ -51,9 +51,6 @@ func (c *clause) operand(node ast.ExprNode) (comparand, error) {
 			return comparand{}, err
 		}
 		values, err := c.scalar(r)
-		if typed := c.b.ctx.Typed; typed != nil && err == nil && len(values) == 1 {
-			typed(node, values[0].Type)
-		}
 		return comparand{values, flatShape(len(values))}, err
 	}
 	e, err := c.build(node)
@@ -75,22 +72,26 @@ func (c *clause) rowOperand(n *ast.RowExpr) (row comparand, err error) {
 	return row, nil
 }
 
-// operandLike builds the values of an operand that must have the given shape.
-func (c *clause) operandLike(shape rowShape, node ast.ExprNode) ([]*scalar.Expr, error) {
+// operandLike builds the values of an operand that is compared with other, and must have its shape.
+func (c *clause) operandLike(other comparand, node ast.ExprNode) ([]*scalar.Expr, error) {
+	c.b.ctx.placeBeside(node, other.values)
 	o, err := c.operand(node)
 	if err != nil {
 		return nil, err
 	}
-	return o.values, shape.check(o.shape)
+	return o.values, other.shape.check(o.shape)
 }
 
 // comparison compares two values or two rows.
 func (c *clause) comparison(op scalar.CmpOp, ln, rn ast.ExprNode) (*scalar.Expr, error) {
+	if c.b.ctx.isUntypedOperand(ln) && !c.b.ctx.isUntypedOperand(rn) {
+		return c.comparison(scalar.CmpSwapped[op], rn, ln)
+	}
 	l, err := c.operand(ln)
 	if err != nil {
 		return nil, err
 	}
-	r, err := c.operandLike(l.shape, rn)
+	r, err := c.operandLike(l, rn)
 	switch {
 	case err != nil:
 		return nil, err

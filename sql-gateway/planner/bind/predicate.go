@@ -14,7 +14,7 @@ import (
 
 // between is two comparisons, of texts in one collation for all three.
 func (c *clause) between(n *ast.BetweenExpr) (*scalar.Expr, error) {
-	operands, err := c.buildAll([]ast.ExprNode{n.Expr, n.Left, n.Right})
+	operands, err := c.buildPeers([]ast.ExprNode{n.Expr, n.Left, n.Right}, 0, false)
 	if err != nil {
 		return nil, err
 	}
@@ -32,13 +32,31 @@ func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
 	if n.Sel != nil {
 		return c.inSubquery(n)
 	}
+	out, err := c.inList(n)
+	if err != nil || !n.Not {
+		return out, err
+	}
+	return c.b.Not(out)
+}
+
+func (c *clause) inList(n *ast.PatternInExpr) (*scalar.Expr, error) {
+	if c.b.ctx.isUntyped(n.Expr) {
+		all, err := c.buildPeers(append([]ast.ExprNode{n.Expr}, n.List...), 0, false)
+		if err != nil {
+			return nil, err
+		}
+		return c.b.EvaluateOnce(all[:1], func(once []*scalar.Expr) (*scalar.Expr, error) { return c.b.InList(once[0], all[1:]) })
+	}
 	left, err := c.operand(n.Expr)
 	if err != nil {
 		return nil, err
 	}
-	out, err := c.b.EvaluateOnce(left.values, func(once []*scalar.Expr) (*scalar.Expr, error) {
+	return c.b.EvaluateOnce(left.values, func(once []*scalar.Expr) (*scalar.Expr, error) {
 		if left.shape != nil {
 			return c.inRows(comparand{once, left.shape}, n.List)
+		}
+		for _, item := range n.List {
+			c.b.ctx.placeBeside(item, once)
 		}
 		list, err := c.buildAll(n.List)
 		if err != nil {
@@ -46,10 +64,6 @@ func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
 		}
 		return c.b.InList(once[0], list)
 	})
-	if err != nil || !n.Not {
-		return out, err
-	}
-	return c.b.Not(out)
 }
 
 // inRows builds the IN of a row. As in MySQL, a list of several rows is compared by the types of the left one: a number beside a
@@ -70,7 +84,7 @@ func (c *clause) inRows(left comparand, list []ast.ExprNode) (*scalar.Expr, erro
 			}
 			continue
 		}
-		right, err := c.operandLike(left.shape, item)
+		right, err := c.operandLike(left, item)
 		if err != nil {
 			return nil, err
 		}

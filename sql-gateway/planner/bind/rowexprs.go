@@ -101,13 +101,17 @@ func tableFields(t *schema.Table) []logical.Field {
 
 // definition parses and binds an expression in a table's definition. Its literals have the given collation; "" means utf8mb4_bin.
 func (c *clause) definition(text, collation, where string) (*scalar.Expr, error) {
-	defer func(outer bool) { c.b.inDefinition = outer }(c.b.inDefinition)
-	c.b.inDefinition = true
+	defer func(in, frozen bool) { c.b.inDefinition, c.b.Frozen = in, frozen }(c.b.inDefinition, c.b.Frozen)
+	c.b.inDefinition, c.b.Frozen = true, true
 	defer c.b.UseCollation(cmp.Or(collation, schema.DefaultCollate))()
 	node, err := schema.ParseExpr(text)
 	if err != nil {
 		return nil, err
 	}
+	return c.definitionNode(node, where)
+}
+
+func (c *clause) definitionNode(node ast.ExprNode, where string) (*scalar.Expr, error) {
 	c.where = where
 	if cast, ok := node.(*ast.FuncCastExpr); ok && cast.Tp.IsArray() {
 		return c.arrayCast(cast.Expr)
@@ -156,16 +160,16 @@ func ExprType(t *schema.Table, text, collation string) (*tipb.FieldType, error) 
 		return nil, err
 	}
 	ft := b.ExactQuotient(e).Type
-	if e.Name == "cast" && e.Coercion > 0 && collation != "" &&
+	if (e.Name == "cast" || e.Name == ast.BinToUUID) && e.Coercion > 0 && collation != "" &&
 		scalar.EvalOf(ft) == scalar.EvalString && !scalar.IsBinaryString(ft) && isUTF8(b.ConnType) {
-		ft = scalar.StringType(int(ft.Flen), b.ConnType) // in a definition, CAST names only the character set
+		ft = scalar.StringType(int(ft.Flen), b.ConnType) // as in the queries that use the index
 	}
 	return ft, nil
 }
 
-// ExprCollation returns collation if the meaning of a table's expression differs between literals of that collation and literals of
+// exprCollation returns collation if the meaning of a table's expression differs between literals of that collation and literals of
 // utf8mb4_bin. Otherwise it returns "".
-func ExprCollation(t *schema.Table, text, collation string) (string, error) {
+func exprCollation(t *schema.Table, text, collation string) (string, error) {
 	if collation == schema.DefaultCollate {
 		return "", nil
 	}
@@ -187,9 +191,14 @@ func isUTF8(ft *tipb.FieldType) bool { return strings.HasPrefix(ft.Charset, "utf
 type definitionVars struct {
 	readClock bool
 	collation string // "" means the default
+	// session, if not nil, has the default collations.
+	session func(variable string) string
 }
 
 func (v *definitionVars) SysVar(name string, _ bool) (string, bool) {
+	if v.session != nil && (name == schema.UTF8MB4Collation || name == schema.DefaultCollations) {
+		return v.session(name), true
+	}
 	return v.collation, v.collation != "" && name == "collation_connection"
 }
 

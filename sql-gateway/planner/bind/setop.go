@@ -197,7 +197,7 @@ func (b *builder) union(rels []*rel, ops []ast.SetOprType) (*rel, error) {
 			casts[k] = append(casts[k], e)
 			col.Coercion, col.Yields = min(col.Coercion, e.Coercion), col.Yields && (e.Yields || e.Coercion > 2)
 		}
-		col.Explicit = col.Coercion == 0 && scalar.EvalOf(ft) == scalar.EvalString
+		col.Explicit, col.Sources = col.Coercion == 0 && scalar.EvalOf(ft) == scalar.EvalString, list
 		out.cols = append(out.cols, col)
 		out.fields[i] = logical.Field{Name: f.Name, Type: ft}
 	}

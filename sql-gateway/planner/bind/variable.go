@@ -51,9 +51,7 @@ func (c *clause) variable(n *ast.VariableExpr) (*scalar.Expr, error) {
 			return scalar.WithNotNull(e), nil
 		}
 	}
-	e := c.b.TextConst(text)
-	e.Coercion = 3
-	return e, nil
+	return c.b.TextFrom(scalar.FromServer, text), nil
 }
 
 // numberOf is the value of a switch or an integer; nil for other texts.

@@ -32,8 +32,8 @@ func parseView(v *schema.View) (ast.StmtNode, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Casts keep the parser's collation, as in a table's definition.
-	astutil.Each(stmt, func(cast *ast.FuncCastExpr) { cast.ExplicitCharSet = false })
+	// As in MySQL, a cast in a view has the default collation of its character set.
+	astutil.Each(stmt, func(cast *ast.FuncCastExpr) { cast.ExplicitCharSet = true })
 	astutil.Each(stmt, func(v *test_driver.ValueExpr) {
 		if v.Kind() == test_driver.KindString && v.Type.GetFlag()&mysql.UnderScoreCharsetFlag == 0 {
 			v.Type.SetCharset(co.Charset)

@@ -154,8 +154,20 @@ func (c *clause) windowCall(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) 
 		return c.windowAggregate(aggregateCall{AggregateFuncExpr: &ast.AggregateFuncExpr{F: f.Name, Args: n.Args, Distinct: n.Distinct}})
 	}
 	var err error
-	if f.Args, err = c.windowArgs(n.Args); err != nil {
+	early := len(n.Args)
+	if early == 3 && c.b.ctx.isUntyped(n.Args[2]) { // the default of LEAD and LAG has the type of the value
+		early = 2
+	}
+	if f.Args, err = c.windowArgs(n.Args[:early]); err != nil {
 		return nil, err
+	}
+	if early < len(n.Args) {
+		c.b.ctx.place(n.Args[early], f.Args[0].Type)
+		other, err := c.windowArgs(n.Args[early:])
+		if err != nil {
+			return nil, err
+		}
+		f.Args = append(f.Args, other...)
 	}
 	ft, err := c.b.windowType(f)
 	if err != nil {

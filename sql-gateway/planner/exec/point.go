@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/row"
@@ -83,7 +84,7 @@ func (p *PointPlan) Key(n int, param func(i int) (datum.Datum, *tipb.FieldType))
 	for i, part := range p.path.Parts {
 		m := p.markers[i]
 		val, ft := param(m)
-		if val.IsNull() || !alike(ft, p.types[m]) {
+		if val.IsNull() || !alike(ft, p.types[m]) || !inCharset(val, p.path.PartType(part)) {
 			return nil, false
 		}
 		var f keyrange.Fit
@@ -92,6 +93,15 @@ func (p *PointPlan) Key(n int, param func(i int) (datum.Datum, *tipb.FieldType))
 		}
 	}
 	return p.path.Place(key)
+}
+
+// inCharset reports whether the character set of a column has all characters of a value.
+func inCharset(val datum.Datum, ft *tipb.FieldType) bool {
+	if val.Kind() != datum.Bytes || ft.Charset == "utf8mb4" {
+		return true
+	}
+	set := charset.Find(ft.Charset)
+	return set == nil || set.Has(val.Bytes())
 }
 
 // alike compares types of parameters. A literal that became one has none: the kind of its value tells all.

@@ -538,6 +538,8 @@ type Field struct {
 	Guard *privilege.Guard
 	// InComputingView is set if Guard is that of a view that also has computed columns.
 	InComputingView bool
+	// Yields is scalar.Column.Yields.
+	Yields bool
 }
 
 // Mapping has what the columns that are computed stand for.

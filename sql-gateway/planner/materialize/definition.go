@@ -29,7 +29,7 @@ func bindDefinition(view *schema.Table, stmt ast.Node, s *schema.Snapshot, x *ex
 	bound, err := bind.Definition(&bind.Context{
 		Schema: baseTables{s}, DB: view.DB, Vars: vars, Expr: x,
 		Authorizer: bind.Trusted{}, // a statement that reads the view binds its query again
-		Typed: func(n ast.ExprNode, _ *tipb.FieldType) {
+		Built: func(n ast.ExprNode, _ *scalar.Expr) {
 			if call, ok := n.(*ast.FuncCallExpr); vars.usedSession && culprit == "" {
 				if culprit = "a conversion that depends on the current date"; ok {
 					culprit = strings.ToUpper(call.FnName.L) + "()"

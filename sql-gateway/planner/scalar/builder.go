@@ -9,7 +9,6 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
@@ -29,6 +28,8 @@ type Builder struct {
 	Ctx      *Context
 	nextID   int
 	ConnType *tipb.FieldType // of string literals
+	// Frozen is TextSettings.Frozen.
+	Frozen bool
 	// Acts: there are expressions with effects, see Expr.HasEffect.
 	Acts bool
 	// Functions are the qualified names of the stored functions that are called and not inlined.
@@ -41,7 +42,7 @@ type Builder struct {
 
 // NewBuilder makes one for a statement.
 func NewBuilder(ctx *Context) *Builder {
-	b := &Builder{Ctx: ctx, ConnType: &tipb.FieldType{Tp: column.TypeVarString, Collate: -collateUTF8, Charset: "utf8mb4"}}
+	b := &Builder{Ctx: ctx, ConnType: new(*binText)}
 	if ctx.Vars == nil {
 		return b
 	}

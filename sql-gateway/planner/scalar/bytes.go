@@ -3,7 +3,6 @@ package scalar
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -12,8 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -37,35 +34,12 @@ func (b *Builder) Bytes(e *Expr) (*Expr, error) {
 	return b.Call(tipb.ScalarFuncSig_ToBinary, "to_binary", BinaryType(DisplayLen(e.Type)*set.MaxLen), e)
 }
 
-// typeOfCharset returns the string type for a character set that is named without a collation.
-func (b *Builder) typeOfCharset(name string) (*tipb.FieldType, error) {
-	if strings.HasPrefix(value.CharsetName(name), "utf8") && strings.HasPrefix(b.ConnType.Charset, "utf8") {
-		return b.ConnType, nil
-	}
-	return b.DefaultType(name)
-}
-
-// DefaultType returns the string type with the default collation of a character set.
-func (b *Builder) DefaultType(name string) (*tipb.FieldType, error) {
-	co, err := schema.DefaultCollation(name, func(variable string) string {
-		if b.Ctx.Vars == nil {
-			return ""
-		}
-		val, _ := b.Ctx.Vars.SysVar(variable, false)
-		return val
-	})
-	if err != nil {
-		return nil, err
-	}
-	return &tipb.FieldType{Collate: co.FieldTypeID(), Charset: co.Charset}, nil
-}
-
 // Introduced builds a literal with a character set introducer, such as _latin1'...'. raw is decoded in that character set.
 func (b *Builder) Introduced(raw []byte, charset string) (*Expr, error) {
 	if charset == "binary" {
 		return Const(datum.NewBytes(raw), WithFlag(BinaryType(len(raw)), column.FlagNotNull, 0)), nil
 	}
-	like, err := b.typeOfCharset(charset)
+	like, err := CollationOf(FromIntroducer, charset, b.TextSettings())
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +47,7 @@ func (b *Builder) Introduced(raw []byte, charset string) (*Expr, error) {
 	if !ok {
 		return nil, sqlerr.New(mysql.ErrInvalidCharacterString, charset, fmt.Sprintf("%X", raw))
 	}
-	return Const(datum.NewBytes(text), WithFlag(StringType(len(text), like), column.FlagNotNull, 0)), nil
+	return Const(datum.NewBytes(text), WithFlag(StringType(len(text), like.Type), column.FlagNotNull, 0)), nil
 }
 
 func decode(raw []byte, name string) (text []byte, ok bool) {

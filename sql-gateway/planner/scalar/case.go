@@ -141,8 +141,8 @@ func (b *Builder) Unify(args []*Expr, places []int) (*tipb.FieldType, error) {
 	}
 	if EvalOf(ft) == EvalString {
 		like, err := b.mergeCollation("case", strs...)
-		if err != nil { // see coercionNone
-			like = &tipb.FieldType{Collate: -collateUTF8, Charset: "utf8mb4"}
+		if err != nil {
+			like = b.CollationOf(FromConflict).Type
 		}
 		c := *ft
 		c.Collate, c.Charset = like.Collate, like.Charset

@@ -1,6 +1,12 @@
 package scalar
 
-import "github.com/pingcap/tipb/go-tipb"
+import (
+	"math"
+	"strings"
+
+	"github.com/scree-db/scree/codec/charset"
+	"github.com/scree-db/scree/codec/datum"
+)
 
 // coercionNone is the coercibility of a string that is made of strings whose collations conflict. It is utf8mb4_bin, and yields to
 // every other operand but NULL.
@@ -20,6 +26,37 @@ func lacksCollation(args []*Expr) bool {
 	return err != nil || best != nil && best.Coercion == coercionNone
 }
 
+// collatingArguments holds the number of first arguments from which the result of a function has its collation, if that is not all.
+// With none, it is as coercible as a literal.
+var collatingArguments = map[string]int{
+	"hex": 0, "oct": 0, "bin": 0, "conv": 0, "to_base64": 0, "md5": 0, "sha": 0, "sha1": 0, "sha2": 0, "format": 0, "inet6_ntoa": 0,
+	"bin_to_uuid": 0, "date_add": 0, "date_sub": 0, "addtime": 0, "subtime": 0,
+	"unhex": 0, "from_base64": 0, "compress": 0, "uncompress": 0, "aes_encrypt": 0, "aes_decrypt": 0,
+	"lpad": 1, "rpad": 1, "replace": 1, "substring_index": 1, "insert": 1, "trim": 1,
+}
+
+// inheritCoercion gives a call that returns a string the coercibility, and perhaps the collation, of its arguments.
+func (b *Builder) inheritCoercion(call *Expr, args []*Expr) {
+	// A result that needs another character set than that of its first argument keeps the collation of all together.
+	if n, ok := collatingArguments[call.Name]; ok && !b.Frozen && (n == 0 || args[0].Type.Charset == call.Type.Charset) {
+		if args = args[:n]; n > 0 {
+			call.Type = recollate(call, args[0].Type).Type
+		}
+	}
+	for _, a := range args {
+		switch {
+		case EvalOf(a.Type) != EvalString:
+		case a.Coercion < call.Coercion:
+			call.Coercion, call.Yields = a.Coercion, a.Yields
+		case a.Coercion == call.Coercion:
+			call.Yields = call.Yields && a.Yields
+		}
+	}
+	if conflict := b.CollationOf(FromConflict); call.Type.Collate == conflict.Type.Collate && lacksCollation(args) {
+		call.Coercion = conflict.Coercion
+	}
+}
+
 // AsVariable gives the value of a user variable or of a stored program's variable the coercibility of a column, as in MySQL.
 // MySQL refuses to compare it with a column of another collation if neither is binary; here the column's collation applies.
 func AsVariable(e *Expr) *Expr {
@@ -34,7 +71,7 @@ func AsVariable(e *Expr) *Expr {
 // of a column. The text of a number or time takes the collation of any other operand.
 func (b *Builder) AsText(e *Expr) (*Expr, error) {
 	if EvalOf(e.Type) == EvalJSON {
-		text, err := b.CastTo(e, StringType(DisplayLen(e.Type), &tipb.FieldType{Collate: -collateUTF8, Charset: "utf8mb4"}))
+		text, err := b.CastTo(e, FixedText(FromJSON, DisplayLen(e.Type)))
 		if err != nil {
 			return nil, err
 		}
@@ -44,7 +81,7 @@ func (b *Builder) AsText(e *Expr) (*Expr, error) {
 	if err != nil || text == e || IsBinaryString(text.Type) {
 		return text, err
 	}
-	return WithCoercion(text, 5), nil
+	return WithCoercion(text, b.CollationOf(FromNumber).Coercion), nil
 }
 
 // usesCollation holds the functions, other than comparison operators, whose result depends on the collation of their arguments.
@@ -52,6 +89,49 @@ var usesCollation = map[string]bool{
 	"in": true, "like": true, "ilike": true, "strcmp": true, "locate": true, "instr": true, "find_in_set": true, "field": true,
 	"greatest": true, "least": true, "weight_string": true, "json_search": true,
 	"regexp_like": true, "regexp_instr": true, "regexp_substr": true, "regexp_replace": true,
+}
+
+// ComparedArguments returns how many of the first arguments of a function it compares with each other.
+func ComparedArguments(function string) int {
+	switch {
+	case function == "field" || function == "greatest" || function == "least":
+		return math.MaxInt
+	case function == "weight_string":
+		return 1
+	case usesCollation[function] && !strings.HasPrefix(function, "json_") || function == "nullif":
+		return 2
+	}
+	return 0
+}
+
+// lacksCharacters reports whether the character set of leader lacks characters of a constant in a more coercible operand. MySQL
+// refuses to combine such strings. Converting the constant would turn those characters into question marks.
+func lacksCharacters(leader *Expr, operands []*Expr) (lacks bool) {
+	if leader.Type.Charset == binText.Charset || IsBinaryString(leader.Type) || leader.Coercion == 0 {
+		return false
+	}
+	set, seen := charset.Find(leader.Type.Charset), ColumnSet{}
+	var visit func(*Expr) bool
+	visit = func(x *Expr) bool {
+		switch {
+		case EvalOf(x.Type) != EvalString || IsBinaryString(x.Type) || x.Coercion <= 2 && !x.IsConst():
+			return false
+		case x.IsConst() && x.ValueKind() == datum.Bytes:
+			lacks = lacks || !x.Is(func(d datum.Datum) bool { return set.Has(d.Bytes()) })
+		case x.IsCol() && !seen[x.Col]:
+			seen[x.Col] = true
+			for _, source := range x.Col.Sources {
+				source.walk(visit)
+			}
+		}
+		return true
+	}
+	for _, e := range operands {
+		if e != leader && set != nil {
+			e.walk(visit)
+		}
+	}
+	return lacks
 }
 
 // SameComparisons reports whether two bindings of one expression have equal constants and compare strings in the same collations.

@@ -270,9 +270,10 @@ func (b *Builder) compareAs(op CmpOp, l, r *Expr, et EvalType) (*Expr, error) {
 	return b.Call(CmpSig(op, et), cmpNames[op], ft, l, r)
 }
 
-// nullOf is NULL for what is never anything else, and so has no type to compare in.
+// nullOf is NULL for what is never anything else, and so has no type to compare in. The declared type of a variable would only
+// convert the other operand.
 func nullOf(e *Expr) *Expr {
-	if e.Type.Tp == column.TypeNull {
+	if e.Type.Tp == column.TypeNull || e.IsNull() && e.param != nil {
 		return NullConst()
 	}
 	return e
@@ -543,6 +544,9 @@ func (b *Builder) mergeCollation(op string, list ...*Expr) (*tipb.FieldType, err
 	best, err := leadingString(op, list)
 	if best == nil {
 		return b.ConnType, err
+	}
+	if !b.Frozen && lacksCharacters(best, list) {
+		return b.TextSettings().holdingAll(best.Type)
 	}
 	return best.Type, nil
 }

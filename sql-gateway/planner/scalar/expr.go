@@ -33,6 +33,8 @@ type Column struct {
 	Explicit bool
 	// Yields is Expr.Yields of the expression that the column carries.
 	Yields bool
+	// Sources are the expressions that the column carries, if it is text and as coercible as a literal; see lacksCharacters.
+	Sources []*Expr
 	// InUTC marks a second reading of a table's TIMESTAMP column, as the DATETIME that is stored.
 	InUTC bool
 	// Instant is the UTC column from which a projection computes this TIMESTAMP, or nil.
@@ -43,6 +45,9 @@ type Column struct {
 func (c *Column) InheritCoercion(e *Expr) {
 	c.Coercion, c.Yields = e.Coercion, e.Yields
 	c.Explicit = e.Coercion == 0 && EvalOf(e.Type) == EvalString
+	if e.Coercion > 2 && EvalOf(e.Type) == EvalString {
+		c.Sources = []*Expr{e}
+	}
 }
 
 type exprKind uint8

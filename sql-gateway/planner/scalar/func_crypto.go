@@ -15,7 +15,9 @@ func cryptoFunctions() map[string]fnDef {
 		"aes_encrypt": {"ss?ssss", aes(expr.SigAESEncrypt, lenEncrypted)},
 		"aes_decrypt": {"ss?ssss", aes(expr.SigAESDecrypt, lenInBytes)},
 		"uuid_to_bin": fixed("s?b", expr.SigUUIDToBin, binaryOf(16)),
-		"bin_to_uuid": fixed("s?b", expr.SigBinToUUID, func() *tipb.FieldType { return utf8Type(36) }),
+		"bin_to_uuid": {"s?b", func(b *Builder, name string, a []*Expr) (*Expr, error) {
+			return b.Call(expr.SigBinToUUID, name, StringType(36, b.CollationOf(FromUUID).Type), a...)
+		}},
 		"uuid_short": {"", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return b.volatileCall(expr.SigUUIDShort, name, UintType())
 		}},
@@ -35,7 +37,7 @@ func cryptoFunctions() map[string]fnDef {
 // uuidFunc defines a function without arguments that returns a new UUID on every evaluation.
 func uuidFunc(sig tipb.ScalarFuncSig) fnDef {
 	return fnDef{"", func(b *Builder, name string, a []*Expr) (*Expr, error) {
-		return b.volatileCall(sig, name, utf8Type(36))
+		return b.volatileCall(sig, name, StringType(36, b.CollationOf(FromServerFunction).Type))
 	}}
 }
 

@@ -15,7 +15,7 @@ func jsonFunctions() map[string]fnDef {
 	return map[string]fnDef{
 		"json_extract":      fixed("jss*", tipb.ScalarFuncSig_JsonExtractSig, JSONType),
 		"json_unquote":      {"x", jsonUnquote},
-		"json_type":         fixed("j", tipb.ScalarFuncSig_JsonTypeSig, func() *tipb.FieldType { return utf8Type(51) }),
+		"json_type":         fixed("j", tipb.ScalarFuncSig_JsonTypeSig, func() *tipb.FieldType { return FixedText(FromJSON, 51) }),
 		"json_set":          {"jsx*", jsonModify(tipb.ScalarFuncSig_JsonSetSig)},
 		"json_insert":       {"jsx*", jsonModify(tipb.ScalarFuncSig_JsonInsertSig)},
 		"json_replace":      {"jsx*", jsonModify(tipb.ScalarFuncSig_JsonReplaceSig)},
@@ -52,10 +52,6 @@ func jsonFunctions() map[string]fnDef {
 	}
 }
 
-func utf8Type(n int) *tipb.FieldType {
-	return StringType(n, &tipb.FieldType{Collate: -collateUTF8, Charset: "utf8mb4"})
-}
-
 func jsonUnquote(b *Builder, name string, a []*Expr) (*Expr, error) {
 	e, err := b.As(a[0], EvalString)
 	if err != nil {
@@ -89,7 +85,7 @@ func jsonText(arg string, sig tipb.ScalarFuncSig, length func(a []*Expr) int) fn
 // callJSONText makes a call whose result is utf8mb4_bin with the coercibility of a literal: it decides a comparison with a literal,
 // and yields to a column.
 func (b *Builder) callJSONText(sig tipb.ScalarFuncSig, name string, length int, arg *Expr) (*Expr, error) {
-	text, err := b.Call(sig, name, utf8Type(length), arg)
+	text, err := b.Call(sig, name, FixedText(FromJSON, length), arg)
 	if err != nil || text.IsNull() {
 		return text, err
 	}
@@ -183,7 +179,7 @@ func (b *Builder) jsonValueDocument(e *Expr, nullOnError bool) (*Expr, error) {
 // jsonPathValue is JSON_VALUE(document, path). The clauses behind it, which the parser does not know, have become arguments by
 // then: a NULL of the type wanted, and for ON EMPTY and ON ERROR each what to do (a word) and the value of DEFAULT.
 func jsonPathValue(b *Builder, name string, a []*Expr) (*Expr, error) {
-	ft := Declared(utf8Type(512))
+	ft := Declared(FixedText(FromJSON, 512))
 	instead := [2]*Expr{NullConst(), NullConst()}
 	fail := int64(0)
 	if len(a) > 2 {
@@ -192,7 +188,7 @@ func jsonPathValue(b *Builder, name string, a []*Expr) (*Expr, error) {
 		}
 		if a[2].Type.Tp != column.TypeNull {
 			if ft = Nullable(a[2].Type); EvalOf(ft) == EvalString && ft.Charset == "utf8mb4" {
-				ft.Collate = -collateUTF8
+				ft.Collate = b.CollationOf(FromJSON).Type.Collate
 			}
 			if ft.Tp == column.TypeVarString { // without a declared length
 				ft = StringType(-1, ft)
@@ -221,7 +217,7 @@ func jsonPathValue(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return nil, err
 		}
 	}
-	text, err := b.Call(expr.SigJSONValue, name, utf8Type(maxBlobLen), args...)
+	text, err := b.Call(expr.SigJSONValue, name, FixedText(FromJSON, maxBlobLen), args...)
 	if err != nil {
 		return nil, err
 	}

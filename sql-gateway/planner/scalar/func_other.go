@@ -1,6 +1,8 @@
 package scalar
 
 import (
+	"cmp"
+
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -23,32 +25,35 @@ func otherFunctions() map[string]fnDef {
 		"random_bytes": {"i", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return b.volatileCall(tipb.ScalarFuncSig_RandomBytes, name, BinaryType(1024), a...)
 		}},
-		"password": textual("s", tipb.ScalarFuncSig_Password, lenFixed(41)),
-		"uuid": {"", func(b *Builder, name string, a []*Expr) (*Expr, error) {
-			return b.volatileCall(tipb.ScalarFuncSig_UUID, name, utf8Type(36))
-		}},
+		"password":            textual("s", tipb.ScalarFuncSig_Password, lenFixed(41)),
+		"uuid":                uuidFunc(tipb.ScalarFuncSig_UUID),
 		"compress":            sizedBinary("s", tipb.ScalarFuncSig_Compress, lenCompressed),
 		"uncompress":          fixed("s", tipb.ScalarFuncSig_Uncompress, binaryOf(maxBlobLen)),
 		"uncompressed_length": fixed("s", tipb.ScalarFuncSig_UncompressedLength, IntType),
 		"charset": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
-			if a[0].Type.Charset == "" {
-				return b.TextConst("binary"), nil
-			}
-			return b.TextConst(b.compatibility().Charset(a[0].Type.Charset)), nil
+			return b.TextFrom(FromDescription, b.compatibility().Charset(cmp.Or(describedType(a[0]).Charset, "binary"))), nil
 		}},
 		"collation": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
-			return b.TextConst(b.compatibility().Charset(collationName(a[0].Type.Collate))), nil
+			return b.TextFrom(FromDescription, b.compatibility().Charset(collationName(describedType(a[0]).Collate))), nil
 		}},
 		"coercibility": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) { return IntConst(coercibility(a[0])), nil }},
 		"convert": {"xs", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
 			if !a[1].IsConst() || a[1].ValueKind() != datum.Bytes {
 				return nil, sqlerr.New(mysql.ErrWrongArguments, "convert")
 			}
-			return b.ConvertUsing(a[0], string(a[1].Value().Bytes()))
+			return b.ConvertUsing(FromConversion, a[0], string(a[1].Value().Bytes()))
 		}},
 		"extractvalue": textual("ss", expr.SigExtractValue, lenUnknown), "updatexml": textual("sss", expr.SigUpdateXML, lenUnknown),
 		"name_const": {"xx", func(b *Builder, _ string, a []*Expr) (*Expr, error) { return a[1], nil }},
 	}
+}
+
+// describedType is the type that CHARSET and COLLATION describe. That of a comparison has the collation in which it compares.
+func describedType(e *Expr) *tipb.FieldType {
+	if IsNumeric(e.Type) {
+		return IntType()
+	}
+	return e.Type
 }
 
 // coercibility is COERCIBILITY(e): a value that is no string would become one by conversion.
@@ -94,23 +99,26 @@ func inet6Text(b *Builder, name string, a []*Expr) (*Expr, error) {
 	return b.Call(tipb.ScalarFuncSig_Inet6Ntoa, name, StringType(39, b.ConnType), a[0])
 }
 
-// ConvertUsing is CONVERT(e USING charset).
-func (b *Builder) ConvertUsing(e *Expr, charset string) (*Expr, error) {
+// ConvertUsing is CONVERT(e USING charset), or the same part of CHAR(... USING charset).
+func (b *Builder) ConvertUsing(origin Origin, e *Expr, charset string) (*Expr, error) {
 	e, err := b.As(e, EvalString)
 	if err != nil {
 		return nil, err
 	}
-	like, err := b.typeOfCharset(charset)
+	like, err := CollationOf(origin, charset, b.TextSettings())
 	if err != nil {
 		return nil, err
 	}
-	ft := StringType(LenAs(e.Type, like), like)
+	ft := StringType(LenAs(e.Type, like.Type), like.Type)
 	if !IsBinaryString(ft) {
 		if e, err = b.FromBytes(e, ft); err != nil {
 			return nil, err
 		}
 	}
-	return b.Call(tipb.ScalarFuncSig_CastStringAsString, "convert", ft, e)
+	if e, err = b.Call(tipb.ScalarFuncSig_CastStringAsString, "convert", ft, e); err != nil {
+		return nil, err
+	}
+	return like.Apply(e), nil
 }
 
 // compatibility returns the session's mode, or compat.None if there is no session.

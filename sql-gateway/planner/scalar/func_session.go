@@ -37,10 +37,14 @@ var sessionCalls = map[string]int{
 func (b *Builder) Session(name string, args []*Expr) (_ *Expr, ok bool, err error) {
 	if info, ok := sessionInfo[name]; ok && len(args) == 0 {
 		e := b.FromSession(func(b *Builder, vars Vars) *Expr {
-			if d, known := vars.Info(info); known {
-				return b.ConstOf(d, nil)
+			d, known := vars.Info(info)
+			switch {
+			case !known:
+				return nil
+			case d.Kind() == datum.Bytes:
+				return b.SystemText(string(d.Bytes()))
 			}
-			return nil
+			return b.ConstOf(d, nil)
 		})
 		if e == nil {
 			return nil, true, sqlerr.NotSupported("%s()", info)
@@ -59,6 +63,13 @@ func (b *Builder) Session(name string, args []*Expr) (_ *Expr, ok bool, err erro
 		return e, true, err
 	}
 	return b.clock(name, args)
+}
+
+// SystemText is the result of a function such as USER(). Its type allows NULL, as DATABASE() may be that.
+func (b *Builder) SystemText(text string) *Expr {
+	e := b.TextFrom(FromServer, text)
+	e.Type = Nullable(e.Type)
+	return e
 }
 
 // boundedStaleness is TIDB_BOUNDED_STALENESS(from, to): the newest time between the two that replicas can tell of.

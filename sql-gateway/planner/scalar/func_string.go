@@ -147,7 +147,7 @@ func amount(sig tipb.ScalarFuncSig) makeFn {
 		if err != nil {
 			return nil, err
 		}
-		return b.Call(sig, name, utf8Type(17), x)
+		return b.Call(sig, name, StringType(17, b.CollationOf(FromServerFunction).Type), x)
 	}
 }
 

@@ -43,6 +43,16 @@ func (d fnDef) arity() (least, most int) {
 	return least, most
 }
 
+// letter returns the letter of the argument at a position. The last one also stands for all later positions.
+func (d fnDef) letter(position int) (l byte) {
+	for i := 0; i < len(d.args) && position >= 0; i++ {
+		if c := d.args[i]; c != '?' && c != '*' {
+			l, position = c, position-1
+		}
+	}
+	return l
+}
+
 var letterClass = map[byte]EvalType{
 	'i': EvalInt, 'r': EvalReal, 'd': EvalDecimal, 's': EvalString, 'g': EvalString, 't': EvalTime, 'u': EvalDuration, 'j': EvalJSON,
 }
@@ -101,10 +111,9 @@ func (b *Builder) Function(name string, args []*Expr) (*Expr, error) {
 
 // convertAndMake converts the arguments as d says, and makes the call.
 func (b *Builder) convertAndMake(d fnDef, name string, args []*Expr) (*Expr, error) {
-	letters := strings.ReplaceAll(strings.ReplaceAll(d.args, "?", ""), "*", "")
 	args = append([]*Expr(nil), args...)
 	for i := range args {
-		l := letters[min(i, len(letters)-1)]
+		l := d.letter(i)
 		if l == 'p' {
 			var err error
 			if args[i], err = b.AsPartialDate(args[i]); err != nil {

@@ -48,7 +48,7 @@ func textual(args string, sig tipb.ScalarFuncSig, length func(a []*Expr) int) fn
 // plainText is a function of bytes that writes digits and letters: text whatever its arguments are.
 func plainText(args string, sig tipb.ScalarFuncSig, length func(a []*Expr) int) fnDef {
 	return fnDef{args, func(b *Builder, name string, a []*Expr) (*Expr, error) {
-		return b.Call(sig, name, StringType(length(a), b.ConnType), a...)
+		return b.Call(sig, name, StringType(length(a), b.CollationOf(FromConnection).Type), a...)
 	}}
 }
 
@@ -74,7 +74,7 @@ func pickBinary(e *Expr, utf8, bytes tipb.ScalarFuncSig) tipb.ScalarFuncSig {
 func (b *Builder) TextType(flen int, args ...*Expr) *tipb.FieldType {
 	like, err := b.mergeCollation("concat", args...)
 	if err != nil {
-		return utf8Type(flen) // see coercionNone
+		return FixedText(FromConflict, flen)
 	}
 	return StringType(flen, like)
 }

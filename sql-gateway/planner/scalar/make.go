@@ -31,20 +31,13 @@ func (b *Builder) Call(sig tipb.ScalarFuncSig, name string, ft *tipb.FieldType, 
 	if EvalOf(ft) != EvalString {
 		e.Coercion = 5
 	}
-	for _, a := range args {
-		if ft.Flag&column.FlagIsBoolean == 0 {
+	if ft.Flag&column.FlagIsBoolean == 0 {
+		for _, a := range args {
 			a.fixLength()
 		}
-		switch {
-		case EvalOf(ft) != EvalString || EvalOf(a.Type) != EvalString:
-		case a.Coercion < e.Coercion:
-			e.Coercion, e.Yields = a.Coercion, a.Yields
-		case a.Coercion == e.Coercion:
-			e.Yields = e.Yields && a.Yields
-		}
 	}
-	if EvalOf(ft) == EvalString && ft.Collate == -collateUTF8 && lacksCollation(args) {
-		e.Coercion = coercionNone
+	if EvalOf(ft) == EvalString {
+		b.inheritCoercion(e, args)
 	}
 	out, err := b.Fold(e)
 	if err != nil || !out.IsConst() || out.IsNull() {
@@ -292,11 +285,11 @@ func (b *Builder) As(e *Expr, to EvalType) (*Expr, error) {
 		return b.stringToDecimal(e)
 	}
 	if EvalOf(e.Type) == EvalJSON && to == EvalString { // JSON text is utf8mb4_bin, whatever the connection's collation
-		text, err := b.CastTo(e, utf8Type(int(b.naturalType(e, to).Flen)))
+		text, err := b.CastTo(e, FixedText(FromJSON, int(b.naturalType(e, to).Flen)))
 		if err != nil || text.IsNull() {
 			return text, err
 		}
-		return WithCoercion(text, 2), nil
+		return WithCoercion(text, b.CollationOf(FromJSON).Coercion), nil
 	}
 	ft := b.naturalType(e, to)
 	if to <= EvalDecimal {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 )
 
@@ -22,6 +23,8 @@ import (
 // Only the goroutine that plans the statement modifies a Parameter. BindParameters only reads it.
 type Parameter struct {
 	marker int // number of the ? marker, or -1 if the value is computed
+	kind   MarkerKind
+	given  *tipb.FieldType // with which the marker's first value was passed
 	// compute recomputes the constant from the values of the preceding parameters. It returns nil if it cannot. compute is nil for
 	// a marker.
 	compute     func(b *Builder, values []datum.Datum) *Expr
@@ -77,11 +80,6 @@ func (e *Expr) Is(test func(datum.Datum) bool) bool {
 		e.param.tests = append(e.param.tests, valueTest{test, answer})
 	}
 	return answer
-}
-
-// Marker builds the constant for the ? marker with the given number. The plan outlives the caller's value, and so has a copy.
-func (b *Builder) Marker(number int, d datum.Datum, ft *tipb.FieldType) *Expr {
-	return b.parameter(b.ConstOf(d.Clone(), ft), &Parameter{marker: number})
 }
 
 // parameter registers p and returns a copy of the constant e that refers to it.
@@ -186,10 +184,6 @@ func FirstValues(list []*Parameter) []datum.Datum {
 // values, which has the length of list. It returns false if the plan that recorded list is not valid for them.
 func (b *Builder) BindParameters(values []datum.Datum, list []*Parameter, markers []datum.Datum, types []*tipb.FieldType) bool {
 	for i, p := range list {
-		if p.compute == nil && p.admitsInt(markers[p.marker]) {
-			values[i] = markers[p.marker]
-			continue
-		}
 		var now *Expr
 		if p.compute != nil {
 			now = p.compute(b, values)
@@ -198,7 +192,11 @@ func (b *Builder) BindParameters(values []datum.Datum, list []*Parameter, marker
 			if p.marker < len(types) {
 				ft = types[p.marker]
 			}
-			now = b.ConstOf(markers[p.marker], ft)
+			if p.admitsInt(markers[p.marker], ft) {
+				values[i] = markers[p.marker]
+				continue
+			}
+			now = b.markerConst(p.kind, markers[p.marker], ft)
 		}
 		if now == nil || !now.IsConst() || !p.admits(now) {
 			return false
@@ -210,10 +208,15 @@ func (b *Builder) BindParameters(values []datum.Datum, list []*Parameter, marker
 
 // admitsInt is the fast path of admits for by far the most frequent case: one signed integer replaces another, and the plan depends
 // on its length at most. The types can differ only in length, so no constant has to be built.
-func (p *Parameter) admitsInt(d datum.Datum) bool {
+func (p *Parameter) admitsInt(d datum.Datum, ft *tipb.FieldType) bool {
 	was := p.first.val
-	return d.Kind() == datum.Int64 && was.Kind() == datum.Int64 && !p.fixed &&
-		(!p.fixedLength || intLength(d.Int64()) == intLength(was.Int64())) && p.sameTestResults(d)
+	if d.Kind() != datum.Int64 || was.Kind() != datum.Int64 || p.fixed || !p.sameTestResults(d) {
+		return false
+	}
+	if p.kind == VariableMarkers {
+		return ft == p.given && p.first.Type.Flag&column.FlagBoundedLen == 0
+	}
+	return !p.fixedLength || intLength(d.Int64()) == intLength(was.Int64())
 }
 
 // intLength returns the length of the decimal text of v.

@@ -43,7 +43,7 @@ func (b *Builder) InList(e *Expr, list []*Expr) (*Expr, error) {
 		}
 	}
 	et, uniform := inClass(e, list)
-	if !uniform {
+	if !uniform || et == EvalString && !b.Frozen && lacksCharacters(e, list) {
 		parts := make([]*Expr, len(list))
 		for i, x := range list {
 			var err error

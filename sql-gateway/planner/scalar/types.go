@@ -31,7 +31,6 @@ const (
 	realLen       = 23
 	floatLen      = 12
 	CollateBinary = 63
-	collateUTF8   = 46 // utf8mb4_bin
 	MaxFsp        = 6
 	DefaultPrec   = 10 // of a bare DECIMAL
 )

@@ -1,0 +1,263 @@
+package bind
+
+import (
+	"slices"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/opcode"
+	"github.com/pingcap/tidb/pkg/parser/test_driver"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+)
+
+// A parameter of a prepared statement takes its type from its place, by the rules that MySQL's manual gives under PREPARE:
+//
+//   - Beside other operands, as in a + ?, a IN (?) or LEAST(a, ?), it has their type.
+//   - As an argument of a function or a cast, it has the type that these take, and in an assignment that of the column.
+//   - An expression whose type would come from parameters alone, such as ? * ?, is untyped. It passes its own place on to them.
+//
+// The place of an untyped expression is recorded before that is built. Its typed peers are therefore built first.
+
+// place is where a parameter stands.
+type place struct {
+	ft *tipb.FieldType // nil: the parameter keeps the type of its value
+	// assigned is set if the parameter is all that a column is assigned, which converts it by its own rules.
+	assigned bool
+}
+
+// PlaceType returns the type of the place of a parameter in what has been bound, or nil if it has none.
+func (c *Context) PlaceType(marker int) *tipb.FieldType {
+	if marker >= len(c.places) {
+		return nil
+	}
+	return c.places[marker].ft
+}
+
+// Assigns declares that node, which is bound next, is assigned to a column of type ft.
+func (c *Context) Assigns(node ast.ExprNode, ft *tipb.FieldType) {
+	if m, ok := astutil.Unparen(node).(*test_driver.ParamMarkerExpr); ok {
+		c.setPlace(m, place{ft: ft, assigned: true})
+	} else if ft.Tp != column.TypeBit { // which stores the bytes of a text
+		c.place(node, ft)
+	}
+}
+
+// place gives node the type ft if it is untyped. ft may be nil.
+func (c *Context) place(node ast.ExprNode, ft *tipb.FieldType) {
+	if ft != nil && ft.Tp != column.TypeNull && c.isUntyped(node) {
+		c.passPlace(node, ft)
+	}
+}
+
+func (c *Context) passPlace(node ast.ExprNode, ft *tipb.FieldType) {
+	if m, ok := node.(*test_driver.ParamMarkerExpr); ok {
+		c.setPlace(m, place{ft: ft})
+		return
+	}
+	operands, numeric := typeSources(node)
+	if numeric {
+		ft = scalar.OperandPlace(ft)
+	}
+	for _, operand := range operands {
+		c.passPlace(operand, ft)
+	}
+}
+
+func (c *Context) setPlace(m *test_driver.ParamMarkerExpr, p place) {
+	if c.Markers != scalar.ClientMarkers || m.Order < 0 || m.Order >= len(c.Params) {
+		return
+	}
+	if c.places == nil {
+		c.places = make([]place, len(c.Params))
+	}
+	c.places[m.Order] = p
+}
+
+// isUntyped reports whether the type of node would come from parameters alone.
+func (c *Context) isUntyped(node ast.ExprNode) bool {
+	if c.Markers != scalar.ClientMarkers || len(c.Params) == 0 {
+		return false
+	}
+	if _, ok := node.(*test_driver.ParamMarkerExpr); ok {
+		return true
+	}
+	operands, _ := typeSources(node)
+	for _, operand := range slices.Backward(operands) { // a chain is deep on its left
+		if !c.isUntyped(operand) {
+			return false
+		}
+	}
+	return len(operands) > 0
+}
+
+// typeSources returns the operands from which node has its type, and whether it converts them to numbers.
+func typeSources(node ast.ExprNode) (operands []ast.ExprNode, numeric bool) {
+	switch n := node.(type) {
+	case *ast.ParenthesesExpr:
+		return []ast.ExprNode{n.Expr}, false
+	case *ast.UnaryOperationExpr:
+		if n.Op == opcode.Minus || n.Op == opcode.Plus {
+			return []ast.ExprNode{n.V}, n.Op == opcode.Minus
+		}
+	case *ast.BinaryOperationExpr:
+		if isArithmetic(n.Op) {
+			return []ast.ExprNode{n.L, n.R}, true
+		}
+	case *ast.CaseExpr:
+		for _, w := range n.WhenClauses {
+			operands = append(operands, w.Result)
+		}
+		if n.ElseClause != nil {
+			operands = append(operands, n.ElseClause)
+		}
+	case *ast.FuncCallExpr:
+		if n.Schema.L == "" && n.FnName.L == ast.Abs {
+			return n.Args, true
+		}
+		if first, ok := firstPeer(n); ok && n.FnName.L != ast.Field && n.FnName.L != ast.Interval {
+			return n.Args[first:], false
+		}
+	}
+	return operands, false
+}
+
+func isArithmetic(op opcode.Op) bool {
+	switch op {
+	case opcode.Plus, opcode.Minus, opcode.Mul, opcode.Div, opcode.IntDiv, opcode.Mod:
+		return true
+	}
+	return false
+}
+
+// firstPeer returns the position from which the arguments of a function share a type. ok is false if they do not.
+func firstPeer(n *ast.FuncCallExpr) (position int, ok bool) {
+	switch n.FnName.L {
+	case ast.If:
+		position = 1
+	case ast.Ifnull, ast.Nullif, ast.Coalesce, ast.Greatest, ast.Least, ast.Field, ast.Interval:
+	default:
+		return 0, false
+	}
+	return position, n.Schema.L == "" && position < len(n.Args)
+}
+
+// peers builds operands that share a type: add builds the typed ones, and finish the others.
+type peers struct {
+	c       *clause
+	numeric bool // the operands are converted to numbers
+	typed   []*scalar.Expr
+	untyped []ast.ExprNode
+	results []**scalar.Expr // of untyped
+}
+
+// add sets *result, at the latest in finish.
+func (p *peers) add(node ast.ExprNode, result **scalar.Expr) (err error) {
+	if p.c.b.ctx.isUntyped(node) {
+		p.untyped, p.results = append(p.untyped, node), append(p.results, result)
+		return nil
+	}
+	*result, err = p.c.build(node)
+	if err == nil && p.c.b.ctx.Markers == scalar.ClientMarkers && (*result).Type.Tp != column.TypeNull {
+		p.typed = append(p.typed, *result)
+	}
+	return err
+}
+
+func (p *peers) finish() (err error) {
+	if len(p.untyped) == 0 {
+		return nil
+	}
+	var ft *tipb.FieldType
+	for i, e := range p.typed {
+		if i == 0 {
+			ft = e.Type
+		} else {
+			ft = scalar.MergeTypes(ft, e.Type)
+		}
+	}
+	if ft != nil && p.numeric {
+		ft = scalar.OperandPlace(ft)
+	}
+	for i, node := range p.untyped {
+		if ft != nil {
+			p.c.b.ctx.passPlace(node, ft)
+		}
+		if *p.results[i], err = p.c.build(node); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// buildPeers is buildAll for operands that share a type, from the position first on.
+func (c *clause) buildPeers(nodes []ast.ExprNode, first int, numeric bool) ([]*scalar.Expr, error) {
+	if !slices.ContainsFunc(nodes[first:], c.b.ctx.isUntyped) {
+		return c.buildAll(nodes)
+	}
+	out, err := c.buildAll(nodes[:first])
+	if err != nil {
+		return nil, err
+	}
+	out = append(out, make([]*scalar.Expr, len(nodes)-first)...)
+	p := peers{c: c, numeric: numeric}
+	for i := first; i < len(nodes); i++ {
+		if err := p.add(nodes[i], &out[i]); err != nil {
+			return nil, err
+		}
+	}
+	return out, p.finish()
+}
+
+// buildArguments builds the arguments of a call.
+func (c *clause) buildArguments(n *ast.FuncCallExpr) ([]*scalar.Expr, error) {
+	if first, ok := firstPeer(n); ok {
+		return c.buildPeers(n.Args, first, false)
+	}
+	for i, arg := range n.Args {
+		if c.b.ctx.isUntyped(arg) {
+			c.b.ctx.place(arg, scalar.ArgumentPlace(n.FnName.L, i))
+		}
+	}
+	return c.buildAll(n.Args)
+}
+
+// placeBeside gives node, a value or a row, the types of the values that it is compared with.
+func (c *Context) placeBeside(node ast.ExprNode, values []*scalar.Expr) {
+	if c.Markers != scalar.ClientMarkers {
+		return
+	}
+	row, ok := astutil.Unparen(node).(*ast.RowExpr)
+	switch {
+	case !ok && len(values) == 1:
+		c.place(node, values[0].Type)
+	case ok && len(row.Values) == len(values):
+		for i, field := range row.Values {
+			c.place(field, values[i].Type)
+		}
+	}
+}
+
+// isUntypedOperand is isUntyped for a value or a row.
+func (c *Context) isUntypedOperand(node ast.ExprNode) bool {
+	if row, ok := astutil.Unparen(node).(*ast.RowExpr); ok {
+		return !slices.ContainsFunc(row.Values, func(field ast.ExprNode) bool { return !c.isUntyped(field) })
+	}
+	return c.isUntyped(node)
+}
+
+// placeDateArith gives a date and the amount of an interval their types. An amount in several units is text.
+func (c *Context) placeDateArith(date, amount ast.ExprNode, unit ast.TimeUnitType) {
+	if c.Markers != scalar.ClientMarkers {
+		return
+	}
+	c.place(date, scalar.TimeType(column.TypeDatetime, scalar.MaxFsp))
+	switch {
+	case unit == ast.TimeUnitSecond:
+		c.place(amount, scalar.ClassType(scalar.EvalDecimal))
+	case unit <= ast.TimeUnitYear:
+		c.place(amount, scalar.IntType())
+	}
+}
