@@ -45,6 +45,8 @@ RACE_CORE = ./raftstore ./storage/txn ./storage/kvclient ./internal/net/mux ./st
 RACE      = -race -tags pebblegozstd -gcflags='all=-dwarf=false -l'
 SIM       = $(GO) test -count 1 -timeout 24h -run '$(TESTS)' $(if $(SEED),-v)
 OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 20s -rounds 3
+# The tests of tests/judge whose oracle is MySQL 8.4.
+OF_MODE   = TestSources|TestVariablesOfLoadData
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
 export CGO_ENABLED ?= 0
@@ -54,7 +56,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
+.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge judge-mode fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -268,8 +270,11 @@ kernels: ## operators in memory beside the machine's bandwidth and DuckDB (needs
 	cd tools/kernels && CGO_ENABLED=1 $(GO) run .
 
 judge: ## functions and whole queries against MySQL 9.7: make judge JUDGE='root@tcp(127.0.0.1:3306)/'
-	$(GO) test ./tests/judge -count 1 -timeout 2h -v -skip TestRecorded -judge '$(JUDGE)'
+	$(GO) test ./tests/judge -count 1 -timeout 2h -v -skip 'TestRecorded|$(OF_MODE)' -judge '$(JUDGE)'
 	$(GO) test ./tests/sql -count 1 -timeout 1h -run TestKeys -tables 100 -judge '$(JUDGE)'
+
+judge-mode: ## MySQL mode against MySQL 8.4 with utf8mb4 as its default: make judge-mode JUDGE='root@tcp(127.0.0.1:3306)/' SEED=7
+	$(GO) test ./tests/judge -count 1 -timeout 2h -v -run '$(OF_MODE)' -judge '$(JUDGE)' $(if $(SEED),-seed $(SEED))
 
 fuzz: ## each fuzz target for FUZZTIME
 	@for file in $$(git grep -l '^func Fuzz' -- '*_test.go'); do \

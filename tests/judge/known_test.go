@@ -205,6 +205,9 @@ func TestKnownDifferencesAreDocumented(t *testing.T) {
 	for _, k := range slices.Concat(knownDifferences, aggregateDifferences) {
 		listed(k.name)
 	}
+	for _, k := range knownOfSources {
+		listed(k.name)
+	}
 	for _, k := range writeDifferences {
 		listed(k.name)
 	}
