@@ -81,16 +81,23 @@ func (s *Session) fromClient(text string) string {
 	return text
 }
 
-// paramsFromClient converts the text parameters of a prepared statement to UTF-8, in place.
+// paramsFromClient converts the text parameters of a prepared statement to UTF-8, in place. Their types get the connection's
+// character set, in which a binary column stores them.
 func (s *Session) paramsFromClient(params []wire.Param) {
 	set := s.clientCharset()
 	if set == nil {
 		return
 	}
+	co, err := value.CollationByName(s.vars.At(sysvar.CollationConnection).Text)
+	if err != nil {
+		return
+	}
 	for i, p := range params {
 		if p.Value.Kind() == datum.Bytes && p.Type.Tp == column.TypeVarString && p.Type.Charset != "binary" {
 			text, _ := set.AppendDecoded(nil, p.Value.Bytes())
-			params[i].Value = datum.NewBytes(text)
+			ft := *p.Type
+			ft.Charset, ft.Collate = co.Charset, co.FieldTypeID()
+			params[i] = wire.Param{Value: datum.NewBytes(text), Type: &ft}
 		}
 	}
 }

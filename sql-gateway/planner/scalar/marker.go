@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
@@ -39,7 +40,9 @@ func (b *Builder) markerConst(kind MarkerKind, d datum.Datum, ft *tipb.FieldType
 		return AsVariable(e)
 	case kind == ClientMarkers && d.Kind() == datum.Bytes && !IsBinaryString(e.Type):
 		like := b.CollationOf(FromConnection).Type
-		e.Type.Collate, e.Type.Charset = like.Collate, like.Charset // ConstOf has made the type
+		if like.Charset == e.Type.Charset || charset.Find(like.Charset).Has(d.Bytes()) { // a variable may have other characters
+			e.Type.Collate, e.Type.Charset = like.Collate, like.Charset // ConstOf has made the type
+		}
 	}
 	return e
 }
