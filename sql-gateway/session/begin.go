@@ -16,6 +16,9 @@ func (e *execution) begin() error {
 		return err
 	}
 	e.reads.Access, e.rerunnable = txn.NewAccess(e.reads.Intent), e.isRerunnable()
+	if !txn.Inner() || e.effect != effect.WritesRows && !isQuery(e.node) {
+		txn.RecordAction(transaction.NextStatement)
+	}
 	switch e.effect {
 	case effect.WritesRows:
 		if err := txn.CheckWrite(); err != nil {
@@ -28,7 +31,6 @@ func (e *execution) begin() error {
 	case effect.DefinesSchema:
 		return txn.CheckSnapshot()
 	}
-	txn.RecordAction(actionOf(e.node))
 	if e.effect == effect.ReadsRows && txn.HasDeferredLocks() && !e.changesOrLocks() {
 		if err := e.takeDeferredLocks(); err != nil {
 			return err
@@ -41,17 +43,6 @@ func (e *execution) begin() error {
 		return err
 	}
 	return (staleRead{e}).open()
-}
-
-// actionOf classifies a statement other than DML and DDL.
-func actionOf(node ast.StmtNode) transaction.Action {
-	switch node.(type) {
-	case *ast.SelectStmt, *ast.SetOprStmt:
-		return transaction.QueryStatement
-	case *ast.CommitStmt:
-		return transaction.CommitStatement
-	}
-	return transaction.OtherStatement
 }
 
 // open opens the transaction and sets the savepoint to which a failed statement rolls back.

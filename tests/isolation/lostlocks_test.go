@@ -15,7 +15,7 @@ import (
 
 // TestLostLocks has transactions take a lock and then find no row in a log, without keeping that locked. After a leader
 // transfer another transaction adds that row, and takes a lock that it should have waited for. The locked range is unchanged.
-// Some transactions lock it again before they commit.
+// Some transactions lock it again before they commit. Two read no log, as their clients could have passed on what they had written.
 func TestLostLocks(t *testing.T) {
 	const insert, query, remove = "INSERT INTO t VALUES (#5, #5)", "SELECT * FROM log WHERE n = #", "DELETE FROM t WHERE k = #5"
 	const share, lock = "SELECT k FROM t WHERE k = #5 FOR SHARE", "SELECT k FROM t WHERE k = #5 FOR UPDATE"
@@ -30,6 +30,8 @@ func TestLostLocks(t *testing.T) {
 		{"REPEATABLE READ", share, query, remove, lock + "; " + insert + "; COMMIT"},
 		{"REPEATABLE READ", insert, query, remove, lock + "; COMMIT"},
 		{"REPEATABLE READ", insert, query, remove, rewrite + "; COMMIT"},
+		{"REPEATABLE READ", insert, "SELECT 1", share, "COMMIT"},
+		{"READ COMMITTED", "UPDATE t SET k = #5 WHERE id = #1", "SELECT 1", remove, "COMMIT"},
 	}
 	c := deployment.Start(t, deployment.Recommended)
 	s := clusterSite(t, c, 1)

@@ -243,12 +243,9 @@ func (s situation) sharesNestedReads(rerunnable bool) bool {
 type Action uint8
 
 const (
-	// OtherStatement is the start of a statement that is neither DML, DDL, a query nor COMMIT.
-	OtherStatement Action = iota
-	// QueryStatement is the start of a query. Its reads are actions of their own, like those of DML.
-	QueryStatement
-	// CommitStatement is the start of COMMIT.
-	CommitStatement
+	// NextStatement is the start of a statement, including COMMIT. In a trigger or function, queries and DML are exempt, because
+	// their reads are actions of their own.
+	NextStatement Action = iota
 	// UserLockCall is the call of a function such as RELEASE_LOCK.
 	UserLockCall
 
@@ -259,18 +256,20 @@ const (
 )
 
 // reliesOnLocks continues the table. A transaction that has relied on its locks fails if one is lost and another transaction may
-// have taken it, even if no key has changed; see kvclient.Txn.RelyOnLocks. Only COMMIT and reads that stay locked do not rely.
+// have taken it, even if no key has changed; see kvclient.Txn.RelyOnLocks.
+//
+// A client may act on whatever a statement has returned, such as an AUTO_INCREMENT value, so every transaction of several
+// statements relies. Within its only statement, an autocommit one does not as long as all its reads stay locked.
 //
 //	action                   condition             relies
 //	-----------------------  --------------------  ------
-//	query, COMMIT                                  no
 //	read of locked rows                            no
 //	any read                 the intent locks      no; its Search decides for each table
 //	searched read            ranges stay locked    no
 //	any other                                      yes
 func (s situation) reliesOnLocks(a Action) bool {
 	switch a {
-	case QueryStatement, CommitStatement, lockedRowsRead:
+	case lockedRowsRead:
 		return false
 	case anyRead:
 		return !s.intent.Locks()

@@ -93,7 +93,7 @@ func TestReliancePolicy(t *testing.T) {
 		action Action
 		want   bool
 	}{
-		{query, QueryStatement, false}, {query, CommitStatement, false}, {query, OtherStatement, true}, {change, UserLockCall, true},
+		{query, NextStatement, true}, {change, NextStatement, true}, {change, UserLockCall, true},
 		{query, anyRead, true}, {change, anyRead, false}, {committed, lockedRowsRead, false},
 		{change, searchedRead, false}, {committed, searchedRead, true}, {change, unsearchedRead, true},
 	} {
