@@ -51,6 +51,24 @@ func checkCases(t *testing.T, cases map[string]lossCase) {
 	}
 }
 
+// A column without values does not decide whether the first record is a header.
+func TestHeaderAboveEmptyColumns(t *testing.T) {
+	checkCases(t, map[string]lossCase{
+		"last year":       {text: "port,2023,2024,2025\nN,5,7,\nS,6,9,\n", cells: "port|2023|2024|2025: N|5|7|NULL;S|6|9|NULL"},
+		"first year":      {text: "port,1990,2005\nN,,7\nS,,9\n", cells: "port|1990|2005: N|NULL|7;S|NULL|9"},
+		"falling years":   {text: "port,2025,2024\nN,,7\nS,,9\n", cells: "port|2025|2024: N|NULL|7;S|NULL|9"},
+		"all years":       {text: "port,2024,2025\nN,,\nS,,\n", cells: "port|2024|2025: N|NULL|NULL;S|NULL|NULL"},
+		"marks":           {text: "port,2024,2025\nN,5,-\nS,6,-\n", cells: "port|2024|2025: N|5|-;S|6|-"},
+		"months":          {text: "port,2024-01,2024-02\nN,5,\nS,6,\n", cells: "port|2024-01|2024-02: N|5|NULL;S|6|NULL"},
+		"days":            {text: "port,2024-01-30,2024-01-31\nN,5,\n", cells: "port|2024-01-30|2024-01-31: N|5|NULL"},
+		"value like year": {text: "port,2024,2025\nN,5,1987\nS,6,9\n", cells: "port|2024|2025: N|5|1987;S|6|9"},
+		"row with years":  {text: "Ann,1990,2010\nBob,1985,\n", cells: "c1|c2|c3: Ann|1990|2010;Bob|1985|NULL"},
+		"row with number": {text: "Ann,5\nBob,\n", cells: "c1|c2: Ann|5;Bob|NULL"},
+	})
+	_, err := Survey(t.Context(), []File{inMemory("Ann,1990\nBob,\n")}, Options{})
+	require.ErrorContains(t, err, "can be a header or a row")
+}
+
 func TestHeaders(t *testing.T) {
 	long := strings.Repeat("x", 70)
 	checkCases(t, map[string]lossCase{

@@ -42,6 +42,7 @@ func shapeOf(text string) shape {
 type columnSample struct {
 	shape         shape // of more than half of the values, or noShape
 	digits, years bool  // some value has a digit; some value is a year
+	empty         bool  // there are records, but no values
 }
 
 func sampleColumn(records []*record, i int) (s columnSample) {
@@ -58,6 +59,7 @@ func sampleColumn(records []*record, i int) (s columnSample) {
 			}
 		}
 	}
+	s.empty = values == 0 && len(records) > 0
 	s.shape = shape(max(slices.IndexFunc(counts[:], func(n int) bool { return n*2 > values }), 0))
 	return s
 }
@@ -74,10 +76,12 @@ func (v votes) isHeader() bool { return v.names > 0 && v.values == 0 }
 // nullWords are the marks for a missing value that are unlikely names.
 var nullWords = setOf("n/a #n/a null nan")
 
-// vote compares each cell of a record with the column below it.
+// vote compares each cell of a record with the column below it. A column without values proves nothing, so a number or date above
+// it counts as the record's other numbers and dates do.
 func vote(r *record, below []*record) (v votes) {
 	const longSeries = 5 // such as the days of a month
 	years, newYears := 0, 0
+	alone, yearsAlone, labels := 0, 0, 0 // above columns without values; numbers and dates that are names
 	for i, text := range r.texts() {
 		own := shapeOf(text)
 		if own == noShape {
@@ -91,9 +95,13 @@ func vote(r *record, below []*record) (v votes) {
 			if column.shape > wordShape && (column.shape != codeShape || !strings.ContainsFunc(text, isDigit)) {
 				v.names++
 			}
+		case column.empty && own != codeShape:
+			if alone++; isYear(text) {
+				yearsAlone++
+			}
 		case column.shape == wordShape && !column.digits && own != truthShape && own != codeShape,
 			column.shape == numberShape && (own == timeShape || own == codeShape) && strings.ContainsAny(text[1:], "-/:+ "):
-			v.names++
+			v.names, labels = v.names+1, labels+1
 		case isYear(text):
 			if years++; !column.years && column.shape != noShape {
 				newYears++
@@ -103,14 +111,20 @@ func vote(r *record, below []*record) (v votes) {
 			v.values++
 		}
 	}
+	if labels == 0 && newYears == 0 {
+		v.values += alone - yearsAlone
+	}
 	switch {
-	case isSeries(r) && (len(below) == 0 || !isSeries(below[0])) && (v.names > 0 || v.values >= longSeries || startsSeries(r)):
+	case isSeries(r) && (len(below) == 0 || !isSeries(below[0])) &&
+		(v.names > 0 || v.values >= longSeries || startsSeries(r) || v.values == 0 && (newYears > 0 || yearsAlone > 1)):
 		return votes{names: 1}
 	case v.names > 0:
 	case years > 0 && newYears == years && v.values == 0:
 		v.names = 1
+	case years == 0 && yearsAlone > 0 && v.values == 0: // nothing else decides
+		v = votes{names: 1, values: 1}
 	default:
-		v.values += years
+		v.values += years + yearsAlone
 	}
 	return v
 }
