@@ -27,7 +27,7 @@ require (
 	github.com/klauspost/compress v1.20.3
 	github.com/minio/minio-go/v7 v7.4.1
 	github.com/parquet-go/parquet-go v0.32.0
-	github.com/peterstace/simplefeatures v0.50.0
+	github.com/peterstace/simplefeatures v0.59.0
 	github.com/pierrec/lz4/v4 v4.1.21
 	github.com/pingcap/go-tpc v1.0.12
 	github.com/pingcap/kvproto v0.0.0-20260724054804-059694ae4472

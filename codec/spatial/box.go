@@ -17,7 +17,7 @@ func (b *Box) include(p geom.XY) {
 	b.MinX, b.MinY, b.MaxX, b.MaxY = min(b.MinX, p.X), min(b.MinY, p.Y), max(b.MaxX, p.X), max(b.MaxY, p.Y)
 }
 
-// magnitude returns the greatest absolute value of a coordinate. b must not be empty.
+// magnitude returns the greatest absolute value of a coordinate. That of an empty box is negative.
 func (b Box) magnitude() float64 { return max(-b.MinX, -b.MinY, b.MaxX, b.MaxY) }
 
 // Intersects reports whether the boxes have a common point.
@@ -49,7 +49,7 @@ func (b Box) interiorsMeet(o Box) bool {
 
 // MBR returns the minimum bounding rectangle in the value's reference system. That of an empty value intersects no box.
 func (v Value) MBR() (Box, error) {
-	if err := v.checkCoordinates(); err != nil || v.SRID() == Plane || v.IsEmpty() {
+	if err := v.checkCoordinates(); err != nil || isPlanar(v.SRID()) || v.IsEmpty() {
 		return v.bounds, err
 	}
 	return v.geodesicBounds()
@@ -66,8 +66,10 @@ func MBRs(a, b Value) (first, second Box, err error) {
 	return first, second, err
 }
 
-// Envelope returns the bounding rectangle of planar values as a polygon, or as a line or point if it has no area.
-func (f Function) Envelope(values ...Value) ([]byte, error) {
+// Envelope returns the bounding rectangle of a planar value as a polygon, or as a line or point if it has no area.
+func (v Value) Envelope() ([]byte, error) { return v.function.envelope(v.SRID(), v) }
+
+func (f Function) envelope(srid uint32, values ...Value) ([]byte, error) {
 	b := emptyBox
 	for _, v := range values {
 		if v.SRID() == WGS84 {
@@ -85,17 +87,17 @@ func (f Function) Envelope(values ...Value) ([]byte, error) {
 	switch flatX, flatY := b.MinX == b.MaxX, b.MinY == b.MaxY; {
 	case b == emptyBox:
 	case flatX && flatY:
-		return AppendPoint(nil, Plane, b.MinX, b.MinY), nil
+		return AppendPoint(nil, srid, b.MinX, b.MinY), nil
 	case flatX || flatY:
 		g = lineThrough(b.MinX, b.MinY, b.MaxX, b.MaxY).AsGeometry()
 	default:
 		ring := lineThrough(b.MinX, b.MinY, b.MaxX, b.MinY, b.MaxX, b.MaxY, b.MinX, b.MaxY, b.MinX, b.MinY)
 		g = geom.NewPolygon([]geom.LineString{ring}).AsGeometry()
 	}
-	return encode(Plane, g), nil
+	return encode(srid, g), nil
 }
 
-// MakeEnvelope is Envelope for two points.
+// MakeEnvelope is Envelope for two points. As in MySQL, the result is in the Plane whatever their SRID.
 func MakeEnvelope(a, b Value) ([]byte, error) {
 	if err := checkSameSRID(a, b); err != nil {
 		return nil, err
@@ -103,7 +105,7 @@ func MakeEnvelope(a, b Value) ([]byte, error) {
 	if a.Kind() != Point || b.Kind() != Point {
 		return nil, a.function.errArguments()
 	}
-	return a.function.Envelope(a, b)
+	return a.function.envelope(Plane, a, b)
 }
 
 func lineThrough(coordinates ...float64) geom.LineString {

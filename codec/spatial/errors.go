@@ -27,10 +27,12 @@ const (
 	codeLatitude            = 3617
 	codeNotForGeographic    = 3618
 	codeNotForCartesian     = 3704
+	codeNotForProjected     = 3705
 	codeRadius              = 3706
 	codeNotGeographic       = 3726
 	codeLongitudeOfArgument = 3731
 	codeLatitudeOfArgument  = 3732
+	codeNoLengthUnit        = 3882
 )
 
 // ErrNoGeometry returns the error for a value that a geometry column or a spatial index cannot hold.

@@ -64,6 +64,9 @@ func (v Value) checkOnSphere(first, second Kind) error {
 		return err
 	}
 	switch isPoints := v.Kind() == Point || v.Kind() == MultiPoint; {
+	case isProjected(v.SRID()):
+		return value.Errorf(codeNotForProjected, "%s(%s, %s) has not been implemented for projected spatial reference systems.",
+			v.function, first.Upper(), second.Upper())
 	case !isPoints && v.SRID() == WGS84:
 		return v.function.errGeographic(first.Upper() + ", " + second.Upper())
 	case !isPoints:

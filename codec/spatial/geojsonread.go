@@ -20,27 +20,36 @@ type GeoJSONInput struct {
 
 // FromGeoJSON returns the value of a binary JSON document, or nil for null and for a feature without a geometry.
 func (f Function) FromGeoJSON(bin []byte, in GeoJSONInput) ([]byte, error) {
+	v, err := f.readGeoJSON(bin, in)
+	switch {
+	case err != nil || v.data == nil:
+		return nil, err
+	case v.SRID() == WGS84:
+		return v.data, f.checkDegrees(v.bounds)
+	}
+	return v.data, f.checkSRID(v.SRID())
+}
+
+// readGeoJSON is FromGeoJSON for any reference system and coordinates. The zero Value stands for nil.
+func (f Function) readGeoJSON(bin []byte, in GeoJSONInput) (Value, error) {
 	doc, err := value.ReadJSON(bin)
 	if err != nil || doc.IsNull() {
-		return nil, err
+		return Value{}, err
 	}
 	room := len(bin) * 5 / 9 // a position has 39 bytes, and a point 21
 	r := geoJSONReader{function: f, GeoJSONInput: in, out: make([]byte, sridLen, sridLen+room)}
 	if err := r.object(doc, anyObject, 0); err != nil || len(r.out) == sridLen {
-		return nil, err
+		return Value{}, err
 	}
 	if !r.HasSRID && !r.hasCRS {
 		r.SRID = WGS84
 	}
 	binary.LittleEndian.PutUint32(r.out, r.SRID)
 	v, err := f.construct(r.out)
-	switch {
-	case err != nil:
-		return nil, r.errInvalid()
-	case r.SRID == WGS84:
-		return v.data, f.checkDegrees(v.bounds)
+	if err != nil {
+		return v, r.errInvalid()
 	}
-	return v.data, f.checkSRID(r.SRID)
+	return v, nil
 }
 
 // geoJSONReader translates a document, which is already parsed, to WKB.
@@ -217,7 +226,7 @@ func (r *geoJSONReader) readCRS(members value.JSONNode, depth int) error {
 	if err != nil {
 		return err
 	}
-	srid, ok := sridNamed(name)
+	srid, ok := SRIDNamed(name)
 	if depth == 0 {
 		r.SRID, r.hasCRS = srid, true
 	}
@@ -245,9 +254,10 @@ func (r *geoJSONReader) crsName(crs value.JSONNode) (string, error) {
 	return r.text(properties, "name")
 }
 
-func sridNamed(name string) (_ uint32, ok bool) {
+// SRIDNamed returns the SRID for the name of a reference system, such as EPSG:4326.
+func SRIDNamed(name string) (_ uint32, ok bool) {
 	switch name = strings.ToLower(name); name {
-	case crsURN + "ogc:1.3:crs84":
+	case crsURN + "ogc:1.3:crs84", crsURN + "ogc::crs84", "ogc:crs84":
 		return WGS84, true
 	case "mysql:0", crsURN + "mysql::0":
 		return Plane, true

@@ -95,7 +95,7 @@ func (v Value) IsClosed() (bool, error) {
 // Dimension returns 0 for points, 1 for lines and 2 for areas. As in MySQL, ok is false if v is or has an empty collection.
 func (v Value) Dimension() (_ int, ok bool, err error) {
 	g, err := v.shape()
-	return g.Dimension(), err == nil && !hasEmpty(g), err
+	return v.dimension, err == nil && !hasEmpty(g), err
 }
 
 func hasEmpty(g geom.Geometry) bool {

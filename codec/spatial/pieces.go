@@ -134,7 +134,7 @@ func (o *outline) distance(other *outline, budget *Budget) (_ float64, ok bool) 
 		if pair.least > best || !budget.spend(pair.p.points*pair.q.points) {
 			break
 		}
-		if d, ok := geom.Distance(pair.p.Geometry, pair.q.Geometry); ok { // a line may consist of equal points
+		if d, ok := geom.Distance(pair.p.Geometry, pair.q.Geometry); ok { // a piece of a line may consist of equal points
 			best = min(best, d)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// The spatial reference systems that functions know.
+// The spatial reference systems that functions know, besides those of systems.go.
 const (
 	// Plane is the Cartesian plane without units.
 	Plane = 0
@@ -19,15 +19,15 @@ const (
 )
 
 func (f Function) checkSRID(srid uint32) error {
-	if srid != Plane && srid != WGS84 {
+	if !isPlanar(srid) && srid != WGS84 {
 		return f.errUnsupported("with SRID %d", srid)
 	}
 	return nil
 }
 
-// checkPlanar refuses a value that is not in the Plane.
+// checkPlanar refuses a value that is not in a plane.
 func (v Value) checkPlanar() error {
-	if v.SRID() != Plane {
+	if !isPlanar(v.SRID()) {
 		return v.function.errUnsupported("with SRID %d", v.SRID())
 	}
 	return nil

@@ -22,13 +22,15 @@ const (
 // Value is a well-formed geometry: its coordinates are finite, its lines have two points and its rings four, and only collections
 // are empty. It need not be valid in the sense of OGC. It aliases the bytes that it was parsed from.
 type Value struct {
-	data     []byte
-	bounds   Box // of the coordinates
-	points   int // including members
-	members  int // the shapes and rings
-	function Function
-	budget   *Budget
-	cache    *cache // nil unless Cached has returned the value
+	data      []byte
+	bounds    Box  // of the coordinates
+	points    int  // including members
+	members   int  // the shapes and rings
+	dimension int  // the highest of the types of its parts
+	still     bool // a line or ring has equal points only
+	function  Function
+	budget    *Budget
+	cache     *cache // nil unless Cached has returned the value
 }
 
 // cache holds what has been computed from a value.
@@ -47,7 +49,7 @@ func Parse(data []byte) (_ Value, ok bool) {
 	if !s.shape(Any, 0) || len(s.rest) > 0 || s.sawBigEndian {
 		return Value{}, false
 	}
-	return Value{data: data, bounds: s.bounds, points: s.points, members: s.members}, true
+	return s.value(data, ""), true
 }
 
 // Parse is Parse for an argument of f. The methods of the value report their errors for f.
@@ -111,7 +113,7 @@ func (f Function) construct(data []byte) (Value, error) {
 	if !s.shape(Any, 0) || s.sawOpenRing {
 		return Value{}, f.errInvalid()
 	}
-	return Value{data: data, bounds: s.bounds, points: s.points, members: s.members, function: f}, nil
+	return s.value(data, f), nil
 }
 
 // scanner checks WKB. Its time is linear in the input, whatever the counts in it say.
@@ -121,8 +123,16 @@ type scanner struct {
 	bounds    Box
 	points    int
 	members   int
+	dimension int
 
-	sawBigEndian, sawOpenRing bool
+	sawBigEndian, sawOpenRing, sawStill bool
+}
+
+// value returns the Value of the stored form whose shape s has scanned.
+func (s *scanner) value(data []byte, f Function) Value {
+	return Value{
+		data: data, bounds: s.bounds, points: s.points, members: s.members, dimension: s.dimension, still: s.sawStill, function: f,
+	}
 }
 
 // shape skips a shape, and reports whether it is well-formed and of the wanted kind.
@@ -160,10 +170,11 @@ func (s *scanner) line(isRing bool) bool {
 		return false
 	}
 	n := s.uint32()
-	if isRing {
-		s.members++
+	if s.dimension = max(s.dimension, 1); isRing {
+		s.members, s.dimension = s.members+1, 2
 	}
 	var first, last geom.XY
+	still := true
 	for i := range n {
 		var ok bool
 		if last, ok = s.point(); !ok {
@@ -172,7 +183,9 @@ func (s *scanner) line(isRing bool) bool {
 		if i == 0 {
 			first = last
 		}
+		still = still && last == first
 	}
+	s.sawStill = s.sawStill || still
 	s.sawOpenRing = s.sawOpenRing || isRing && first != last
 	return n >= 4 || n >= 2 && !isRing
 }

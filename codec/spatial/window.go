@@ -19,10 +19,10 @@ type Window struct {
 }
 
 // IsSearchable reports whether an index on a column of this type can be searched. Keys have the bounds of the coordinates, which
-// are those of a shape only in the Plane.
+// are those of a shape only in a plane.
 func IsSearchable(ft *tipb.FieldType) bool {
 	srid, _ := SRIDOf(ft)
-	return srid == Plane || srid == WGS84 && KindOf(ft) == Point
+	return isPlanar(srid) || srid == WGS84 && KindOf(ft) == Point
 }
 
 // WindowOf returns the window for the values of a column of type ft whose rectangles intersect that of a stored value. It returns

@@ -153,7 +153,7 @@ func (f testedFunction) measure(t *testing.T, args []argument, text *tipb.FieldT
 	}
 	call := fmt.Sprintf("(%s) in collation %d, with %d bytes", strings.Join(slices.Compact(names), ", "), text.Collate, c.bytes)
 	assert.Zero(t, c.charged, call)
-	if c.uninterrupted > cpuAlways+cpuPerByte*time.Duration(c.bytes)+cpuOfOverlay[f.spatialName] {
+	if c.uninterrupted > cpuAlways+cpuPerByte*time.Duration(c.bytes)+cpuOfOverlay(f.spatialName) {
 		t.Errorf("%s: cannot be interrupted for %v", call, c.uninterrupted)
 	}
 	allowed := int64(allocatedPerByte*c.bytes+allocatedAlways+fixedBytes[f.sig]) + allocatedPerCharged*c.peak
@@ -163,8 +163,15 @@ func (f testedFunction) measure(t *testing.T, args []argument, text *tipb.FieldT
 	return c
 }
 
-// cpuOfOverlay has the functions that may compute an overlay. The library cannot be interrupted in one, so its size is limited.
-var cpuOfOverlay = map[string]time.Duration{"st_contains": 30 * time.Second, "st_within": 30 * time.Second}
+// cpuOfOverlay allows for an overlay or a validation. The library cannot be interrupted in these, so their size is limited.
+func cpuOfOverlay(spatialName string) time.Duration {
+	const names = "st_contains st_within st_equals st_touches st_crosses st_overlaps st_union st_intersection st_difference " +
+		"st_symdifference st_isvalid st_validate"
+	if slices.Contains(strings.Fields(names), spatialName) {
+		return 30 * time.Second
+	}
+	return 0
+}
 
 // fixedBytes has the functions with large tables.
 var fixedBytes = map[tipb.ScalarFuncSig]int{tipb.ScalarFuncSig_Compress: 1 << 20}

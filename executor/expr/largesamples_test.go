@@ -225,6 +225,11 @@ func (s *samples) costly(size int) map[string][][]argument {
 		"st_intersects":      {{diagonals(""), diagonals(".5")}, {disk, corners}},
 		"st_contains":        {{disk, ring("MULTIPOINT", 1)}},
 		"st_within":          {{ring("MULTIPOINT", 1), disk}},
+		"st_disjoint":        {{disk, corners}},
+		"st_union":           {{disk, ring("MULTIPOINT", 1)}},
+		"st_intersection":    {{disk, ring("MULTIPOINT", 1)}},
+		"st_difference":      {{ring("MULTIPOINT", 1), disk}},
+		"st_symdifference":   {{ring("MULTIPOINT", 1), disk}},
 
 		name(tipb.ScalarFuncSig_LikeSig):              {{text, s.text("%" + fill("a_", size/2) + "b%"), s.integer('\\')}},
 		name(tipb.ScalarFuncSig_RegexpLikeUTF8Sig):    {{text, s.text(fill("a?", size/16) + "[bc]")}},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // SpatialFunctions returns the spatial functions by their lower-case SQL names. The map must not be modified.
@@ -14,13 +15,18 @@ func SpatialFunctions() map[string]SpatialFunction { return spatialFunctions() }
 
 var spatialFunctions = sync.OnceValue(func() map[string]SpatialFunction {
 	all := map[string]SpatialFunction{}
-	for _, family := range []spatialFamily{spatialConstructors(), spatialFormats(), spatialAccessors(), spatialRelations()} {
-		for names, f := range family {
-			for name := range strings.FieldsSeq(names) {
-				all[name] = f
+	add := func(needs feature.Feature, families ...spatialFamily) {
+		for _, family := range families {
+			for names, f := range family {
+				f.Feature = needs
+				for name := range strings.FieldsSeq(names) {
+					all[name] = f
+				}
 			}
 		}
 	}
+	add(feature.SpatialTypes, spatialConstructors(), spatialFormats(), spatialAccessors(), spatialRelations())
+	add(feature.SpatialOperations, spatialOperations())
 	return all
 })
 
@@ -189,7 +195,7 @@ func spatialAccessors() spatialFamily {
 		"st_area":     ofGeometry("g", SpatialReal, func(c spatialCall, v spatial.Value) error { return c.putReal(v.Area()) }),
 		"st_swapxy":   ofGeometry("g", SpatialGeometry, func(c spatialCall, v spatial.Value) error { return c.putBytes(v.SwapXY()) }),
 		"st_envelope": ofGeometry("g", SpatialGeometry, func(c spatialCall, v spatial.Value) error {
-			return c.putBytes(c.name.Envelope(v))
+			return c.putBytes(v.Envelope())
 		}),
 		"st_dimension": ofGeometry("g", SpatialInteger, func(c spatialCall, v spatial.Value) error {
 			switch n, ok, err := v.Dimension(); {
@@ -281,9 +287,7 @@ func spatialRelations() spatialFamily {
 		"st_intersects": planarPredicate(spatial.Intersects),
 		"st_distance": ofPlanar("gg?s", SpatialReal, func(c spatialCall, a, b spatial.Value) error {
 			if c.has(2) {
-				const codeNoLengthUnit = 3882
-				return value.Errorf(codeNoLengthUnit, "The geometry passed to function %s is in SRID 0, which doesn't specify a "+
-					"length unit. Can't convert to '%.64s'.", c.name, c.text(2))
+				return a.ErrUnit(c.text(2))
 			}
 			return c.putReal(spatial.Distance(a, b))
 		}),

@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -23,7 +24,9 @@ func (v recordingVars) StoresRunAnalytics() bool {
 }
 
 // RequireSpatial implements scalar.SpatialGate.
-func (v recordingVars) RequireSpatial() error { return scalar.RequireSpatial(v.Vars) }
+func (v recordingVars) RequireSpatial(f feature.Feature) error {
+	return scalar.RequireSpatial(v.Vars, f)
+}
 
 // StoredFunc implements bind.StoredFuncs. A plan that calls a stored function is not cached. One that calls a built-in function
 // because no stored function has the name is valid while that remains so.

@@ -33,8 +33,8 @@ func (f functions) StoresRunAnalytics() bool {
 }
 
 // RequireSpatial implements scalar.SpatialGate.
-func (f functions) RequireSpatial() error {
-	return f.e.s.gw.Client.Features().Require(f.e.ctx, feature.SpatialTypes)
+func (f functions) RequireSpatial(needed feature.Feature) error {
+	return f.e.s.gw.Client.Features().Require(f.e.ctx, needed)
 }
 
 // SysVar implements scalar.Vars.

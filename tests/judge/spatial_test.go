@@ -158,6 +158,17 @@ func shapeQueries() (queries []string) {
 	pairs("plane", ".", ".", "ST_Contains(a.g, b.g), ST_Within(b.g, a.g)")
 	pairs("plane", "POINT", "POINT", "ROUND(ST_Distance_Sphere(a.g, b.g), 4)")
 	pairs("globe", "POINT", "POINT", "ROUND(ST_Distance_Sphere(a.g, b.g), 4), ROUND(ST_Distance_Sphere(a.g, b.g, 1), 10)")
+
+	each("plane", ".", `ST_IsValid(g), HEX(ST_Validate(g)), ST_AsText(ST_ConvexHull(g));
+		ROUND(ST_X(ST_Centroid(g)), 9), ROUND(ST_Y(ST_Centroid(g)), 9)`)
+	pairs("plane", ".", ".", "ST_Equals(a.g, b.g), ST_Disjoint(a.g, b.g), ST_Crosses(a.g, b.g)")
+	// MySQL errs for collections, and keeps the overlaps within a MULTILINESTRING. The vertices of a result may be in any order.
+	const noCollection, noOverlap = "POINT|LINE|POLY", "POINT|^LINE|POLY"
+	pairs("plane", noCollection, noCollection, "ST_Touches(a.g, b.g), ST_Overlaps(a.g, b.g)")
+	for name := range strings.FieldsSeq("Union Intersection Difference SymDifference") {
+		pairs("plane", noOverlap, noOverlap, fmt.Sprintf("ST_Dimension(%s), ROUND(ST_Distance(ST_Centroid(%[1]s), POINT(-PI(), -1)), 5)",
+			"ST_"+name+"(a.g, b.g)"))
+	}
 	return queries
 }
 

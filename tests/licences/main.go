@@ -73,7 +73,7 @@ func writeTexts(packages []string, out io.Writer) error {
 	golang := strings.TrimSpace(string(root))
 	for _, m := range append([]*module{{path: "Go", root: golang, dirs: map[string]struct{}{golang: {}}}}, modules...) {
 		licences, err := m.licenceFiles()
-		notices, noticeErr := m.files("NOTICE")
+		notices, noticeErr := m.files("NOTICE", "THIRD_PARTY_LICENSES")
 		if err := errors.Join(err, noticeErr); err != nil {
 			return err
 		}

@@ -35,6 +35,9 @@ func (u *upgrade) requireGated() {
 	if u.version < feature.RangeLocks.Version() {
 		gated = append(gated, "SET GLOBAL scree_range_locks = ON")
 	}
+	if u.version < feature.SpatialOperations.Version() {
+		gated = append(gated, "SELECT ST_Union(POINT(1, 1), POINT(2, 2))")
+	}
 	for _, text := range gated {
 		_, err := u.gateways[0].open(u.t).Exec(text)
 		require.ErrorContains(u.t, err, "Error 1235")

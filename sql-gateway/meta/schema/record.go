@@ -61,6 +61,7 @@ var properties = []property{
 	{feature: feature.MaterializedViews, has: (*Table).IsMaterialized},
 	{feature: feature.ExtendedViews, has: func(t *Table) bool { return t.IsMaterialized() && t.View.Materialized.Extended }},
 	{feature: feature.SpatialTypes, has: (*Table).usesSpatial},
+	{feature: feature.SpatialOperations, has: func(t *Table) bool { return t.callsSpatial(feature.SpatialOperations) }},
 }
 
 // firstCollations lists the IDs of the collations that the first release supports.

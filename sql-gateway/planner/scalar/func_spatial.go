@@ -11,19 +11,20 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // SpatialGate reports whether the cluster can evaluate spatial functions. The Vars of a statement may implement it.
 type SpatialGate interface {
-	// RequireSpatial fails while a process may run a release without them.
-	RequireSpatial() error
+	// RequireSpatial fails while a process may run a release without the feature that a function needs.
+	RequireSpatial(feature.Feature) error
 }
 
 // RequireSpatial consults the SpatialGate of vars. Those without one bind definitions, which are checked when they are stored.
-func RequireSpatial(vars Vars) error {
+func RequireSpatial(vars Vars, f feature.Feature) error {
 	if gate, ok := vars.(SpatialGate); ok {
-		return gate.RequireSpatial()
+		return gate.RequireSpatial(f)
 	}
 	return nil
 }
@@ -44,13 +45,13 @@ func isSpatialFunction(name string) bool {
 // spatialCall makes a call of a spatial function. Its type does not depend on the lengths of the arguments, so one plan serves all
 // texts of a parameter.
 func (b *Builder) spatialCall(name string, args []*Expr) (*Expr, error) {
-	if err := RequireSpatial(b.Ctx.Vars); err != nil {
+	f := expr.SpatialFunctions()[name]
+	if err := RequireSpatial(b.Ctx.Vars, f.Feature); err != nil {
 		return nil, err
 	}
 	if err := CheckVectorArguments(name, args); err != nil {
 		return nil, err
 	}
-	f := expr.SpatialFunctions()[name]
 	e := &Expr{Kind: KindFunc, Sig: expr.SigSpatial, Name: name, Coercion: 5}
 	e.Args = append([]*Expr{Const(datum.NewString(name), BinaryType(len(name)))}, args...)
 	switch f.ResultFor(len(args)) {
