@@ -20,7 +20,7 @@ const caseless = -45
 // Tables makes the definitions, for catalog.Options.Virtual.
 func Tables() []*schema.Table {
 	out := slices.Concat(
-		define(Name, definitions+absentDefinitions+materializedViewDefinition+historyDefinitions),
+		define(Name, definitions+absentDefinitions+materializedViewDefinition+historyDefinitions+spatialDefinitions),
 		define(SystemName, systemDefinitions),
 		performanceDefinitions(), sysViews())
 	for i, t := range out {

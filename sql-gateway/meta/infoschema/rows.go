@@ -167,6 +167,7 @@ var producers = map[string]func(Source) []Row{
 	"PLACEMENT_POLICIES":                    placementPolicies,
 	"RESOURCE_GROUPS":                       resourceGroups,
 	"RUNAWAY_WATCHES":                       runawayWatches,
+	"ST_SPATIAL_REFERENCE_SYSTEMS":          referenceSystems,
 	"PLUGINS":                               plugins,
 	"CHARACTER_SETS":                        CharacterSets,
 	"COLLATIONS":                            collations,
@@ -324,7 +325,7 @@ func geometryColumns(src *scope) (rows []Row) {
 			}
 			var name, srid any
 			if id, ok := spatial.SRIDOf(c.Type); ok {
-				name, srid = map[uint32]any{spatial.Plane: "", spatial.WGS84: "WGS 84"}[id], int64(id)
+				name, srid = systemName(id), int64(id)
 			}
 			rows = append(rows, Row{catalogName, t.DB, t.Name, c.Name, name, srid, schema.TypeName(c.Type)})
 		}
