@@ -42,6 +42,7 @@ var readFlags = []struct{ name, value, usage string }{
 	{"date-order", "", "how to read 03/04/26: dmy, mdy or ymd (default: detected)"},
 	{"first-year", "", "first of the hundred years that two-digit years stand for (default 1930)"},
 	{"decimal", "", "decimal separator: . or , (default: detected)"},
+	{"axis-order", "", "order of WKT and WKB for SRID 4326: long-lat or lat-long (default: detected)"},
 	{"sheet", "", "name or number of the workbook's sheet (default: the only one)"},
 	{"json-path", "", "array of rows within a JSON object, such as data.results (default: the only one)"},
 	{"member", "", "file within a zip archive; * and ? select several"},

@@ -2,6 +2,7 @@ package spatial
 
 import (
 	"bytes"
+	"encoding/hex"
 	"fmt"
 	"math"
 	"strings"
@@ -163,4 +164,22 @@ func TestPredicatesHoldAtAnyMagnitude(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Whatever is recognized in a file is well-formed.
+func FuzzRecognize(f *testing.F) {
+	for _, text := range sampleTexts {
+		data := mustValue(f, text).data
+		for _, seed := range []string{text, "SRID=1;" + text, string(data), string(data[sridLen:]), hex.EncodeToString(data)} {
+			f.Add([]byte(seed))
+		}
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if v, _, err := Recognize(data); err == nil {
+			placed, err := v.Placed(Plane, true)
+			require.NoError(t, err)
+			_, ok := Parse(placed)
+			require.True(t, ok)
+		}
+	})
 }

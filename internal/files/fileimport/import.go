@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/internal/sqlquote"
@@ -119,18 +121,36 @@ func (e *existing) read(ctx context.Context, o Options, table string) error {
 	const nameColumn, typeColumn, defaultColumn, extraColumn, commentColumn = 0, 1, 5, 6, 8
 	e.types, e.generated, e.defaults = make(map[string]string), make(map[string]bool), make(map[string]bool)
 	err := o.connect(func(db *sql.DB) error {
-		return sqlclient.Query(ctx, db, "SHOW FULL COLUMNS FROM "+o.qualified(table), func(row []sql.RawBytes) error {
+		err := sqlclient.Query(ctx, db, "SHOW FULL COLUMNS FROM "+o.qualified(table), func(row []sql.RawBytes) error {
 			e.columns = append(e.columns, tabular.ExistingColumn{Name: string(row[nameColumn]), Comment: string(row[commentColumn])})
 			name := strings.ToLower(string(row[nameColumn]))
 			e.types[name], e.defaults[name] = string(row[typeColumn]), row[defaultColumn] != nil
 			e.generated[name] = bytes.Contains(row[extraColumn], []byte(" GENERATED")) // but not DEFAULT_GENERATED
 			return nil
 		})
+		if err != nil {
+			return err
+		}
+		return e.addSRIDs(ctx, db, o.Database, table)
 	})
 	if sqlclient.IsCode(err, codeNoSuchTable, codeNoSuchDatabase) {
 		return nil
 	}
 	return err
+}
+
+// addSRIDs adds the attribute SRID to the types of geometry columns. SHOW COLUMNS omits it.
+func (e *existing) addSRIDs(ctx context.Context, db *sql.DB, database, table string) error {
+	isGeometry := func(sqlType string) bool { _, ok := spatial.KindNamed(sqlType); return ok }
+	if !slices.ContainsFunc(slices.Collect(maps.Values(e.types)), isGeometry) {
+		return nil
+	}
+	query := "SELECT COLUMN_NAME, SRS_ID FROM information_schema.ST_GEOMETRY_COLUMNS WHERE SRS_ID IS NOT NULL " +
+		"AND LOWER(TABLE_SCHEMA) = LOWER(" + sqlquote.Text(database) + ") AND LOWER(TABLE_NAME) = LOWER(" + sqlquote.Text(table) + ")"
+	return sqlclient.Query(ctx, db, query, func(row []sql.RawBytes) error {
+		e.types[strings.ToLower(string(row[0]))] += " SRID " + string(row[1])
+		return nil
+	})
 }
 
 // ForAppend returns a copy of the plan whose columns have the types of the existing table, and whose findings are for these types.

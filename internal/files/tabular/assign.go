@@ -63,7 +63,8 @@ func (t *Table) With(columns []Column) (*Table, error) {
 	}
 	for i, c := range columns {
 		own, name := &changed.Columns[i], parseType(c.Type).name
-		large := strings.HasSuffix(name, "TEXT") || strings.HasSuffix(name, "BLOB") || parseType(c.Type).isDocument()
+		large := strings.HasSuffix(name, "TEXT") || strings.HasSuffix(name, "BLOB") || parseType(c.Type).isDocument() ||
+			own.sql.shape != nil
 		own.Unit, own.Key = c.Unit, c.Key && !large
 		if name == "TIME" && durationUnits[own.Unit] != 0 {
 			own.Unit = ""
@@ -92,6 +93,12 @@ func (t *Table) Into(existing map[string]string, defaults map[string]bool, colum
 func (t *Table) assign(out *Column, requested string) (err error) {
 	c, o, why := out.values, t.options, ""
 	out.Type, out.conversion = requested, conversion{options: o, notation: text, requested: requested != ""}
+	if !out.requested && !o.AllText {
+		out.Type = t.declaredShapeType(out)
+	}
+	if out.sql = parseType(out.Type); out.sql.shape != nil {
+		return t.assignShapes(out)
+	}
 	switch declared := parseType(c.declared); {
 	case out.requested:
 		out.notation, err = t.notationFor(c, parseType(requested))

@@ -20,6 +20,7 @@ type column struct {
 	possible, inferable notations
 	outlier             tally // the value that ruled out the last inferable notation
 	profiles            [text + 1]profile
+	shapes              shapeProfile
 	given               sqlType // the type that the options have for the column, if any
 	// key is true while the name suggests a key and the values ascend. previous is the last of them.
 	key      bool
@@ -80,6 +81,7 @@ func (c *column) add(v cell, at *position) {
 	f, value := c.file(), trim(v.text)
 	t := c.traitsOf(v, value)
 	c.cells.add(t, value, at)
+	c.shapes.add(f, v, at)
 	f.cells |= t
 	typed := c.possible&c.inferable != 0
 	if t.has(hasValue) || v.form == verbatim {

@@ -16,10 +16,11 @@ type conversion struct {
 	options     *Options
 	notation    notation
 	sql         sqlType
-	requested   bool // the user or an existing table has chosen the type
-	literal     bool // the file declares the type, so numbers need no conversion
-	round       bool // some numbers have more fractional digits than the type
-	emptyIsText bool // an empty cell without quotes is not NULL
+	requested   bool      // the user or an existing table has chosen the type
+	literal     bool      // the file declares the type, so numbers need no conversion
+	round       bool      // some numbers have more fractional digits than the type
+	emptyIsText bool      // an empty cell without quotes is not NULL
+	axisOrder   AxisOrder // of the geometries that have none of their own
 }
 
 // keepsSpaces reports whether text without quotes keeps the spaces around it.

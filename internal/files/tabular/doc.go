@@ -15,7 +15,7 @@
 //	header     find the titles, names and units above the rows
 //	rows       leave out comments, repeated headers and bad rows; footer.go finds totals and notes
 //	column     read each cell in every notation that is still possible, and count the cells by their traits
-//	roundtrip  choose the notation of each column; assign.go also handles types that are given
+//	roundtrip  choose the notation of each column; assign.go also handles types that are given, and geometry.go those of shapes
 //	loss       report how the stored values differ from the cells
 //
 // JSON objects and Parquet have neither header nor footer.

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,6 +44,9 @@ type jsonFile struct {
 	byLine  bool   // no row spans lines, so a malformed line does not affect the next
 	// index maps a key to its indexes in the names. It has several if an object repeats the key.
 	index map[string][]int
+	// shapeName is the name of the column of geometries if the rows are GeoJSON features, and otherwise empty.
+	shapeName string
+	crs       []byte // the member of a FeatureCollection
 }
 
 func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
@@ -52,7 +56,7 @@ func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
 	if o.JSONPath != jsonRoot {
 		j.path = o.JSONPath
 	}
-	if name := strings.ToLower(l.file.Name); sample[0] == '{' && o.JSONPath == "" &&
+	if name := strings.ToLower(l.file.Name); sample[0] == '{' && (o.JSONPath == "" || o.JSONPath == "features") &&
 		!strings.Contains(name, ".jsonl") && !strings.Contains(name, ".ndjson") {
 		if err := l.withText(ctx, nil, j.findRows); err != nil {
 			return err
@@ -63,10 +67,15 @@ func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
 		if r.omitted != "" {
 			return nil
 		}
-		l.keyed = r.raw[0] != '['
+		if l.keyed = r.raw[0] != '['; j.shapeName == "" && j.takesAsFeature(r.raw) {
+			return cmp.Or(j.readFeatures(), errEnough)
+		}
 		return errEnough
 	})
-	if l.format = l.charset.String() + ", JSON objects"; unlessEnough(err) != nil || l.keyed {
+	if l.format = l.charset.String() + ", JSON objects"; j.shapeName != "" {
+		l.format, l.keyed = l.charset.String()+", GeoJSON features", true
+	}
+	if unlessEnough(err) != nil || l.keyed {
 		return unlessEnough(err)
 	}
 	if o.Header == AnyHeader && o.Target == nil {
@@ -157,8 +166,15 @@ func (j *jsonFile) fill(r *record) error {
 	case j.keyed:
 		r.cells = append(r.cells, make([]cell, len(j.names))...)
 	}
-	return eachMember(r.raw, func(key, member []byte) error {
-		c, err := jsonCell(r, member)
+	row := r.raw
+	if j.shapeName != "" {
+		var err error
+		if row, err = j.flattenFeature(r); err != nil {
+			return err
+		}
+	}
+	return eachMember(row, func(key, member []byte) error {
+		c, err := j.cellOf(r, key, member)
 		if j.keyed && c.form == absent {
 			c.text = member
 		}

@@ -10,20 +10,22 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// findRows looks for a table within a file that is a single object: a data frame, or an array of objects. Without one, the object
-// is a row. So it is if the file is malformed, which the scan reports.
+// findRows looks for a table within a file that is a single object: a data frame, GeoJSON features, or an array of objects.
+// Without one, the object is a row. So it is if the file is malformed, which the scan reports.
 func (j *jsonFile) findRows(text io.Reader) error {
 	const listed = 20
 	o, in := j.options, newJSONReader(text, j.options.Comment)
 	var arrays []Reading
 	var labels []string // of the last member
 	members, values, frame, numbered, stored := 0, 0, true, true, false
+	var collection featureCollection
 	visit := func(path string) {
 		if values++; in.skip() && len(arrays) < listed {
 			arrays = append(arrays, Reading{shorten(path), path})
 		}
 	}
 	in.eachKey(func(name string) {
+		collection.note(name, in)
 		t := parseType(cmp.Or(o.existingType(name), o.Types[strings.ToLower(name)]))
 		stored = stored || t.name == "JSON" || t.name != "" && in.peek() == '['
 		numbered = numbered && areIntegers([]string{name})
@@ -42,8 +44,14 @@ func (j *jsonFile) findRows(text io.Reader) error {
 		frame, labels = frame && len(own) > 0 && (members == 1 || slices.Equal(own, labels)), own
 	})
 	whole := o.spell("json-path", jsonRoot) + " reads the object as one row"
-	switch {
-	case in.peek() != jsonEnd || in.err != nil || stored || members == 0:
+	switch j.crs = collection.crs; {
+	case in.peek() != jsonEnd || in.err != nil || members == 0 || j.path != "":
+	case collection.isOne() && o.existingType("features") == "" && o.Types["features"] == "":
+		if j.path = "features"; len(collection.others) > 0 {
+			j.report("left out these members of the FeatureCollection: %s", printable(strings.Join(collection.others, ", "), 200))
+		}
+		return j.readFeatures()
+	case stored:
 	case frame && (areIntegers(labels) || members > 1 && numbered):
 		j.frame = true
 		j.report("the JSON object is read as a data frame; %s", whole)

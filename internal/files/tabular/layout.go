@@ -30,6 +30,8 @@ type layout struct {
 	declared, units []string
 	// durations has the units of a Parquet file's duration columns, by their indexes.
 	durations map[int]time.Duration
+	// geometries has the SRIDs of the columns that a GeoJSON or GeoParquet file declares as such, by their entries in names.
+	geometries map[string]uint32
 
 	// columns has the column of each cell of a record, and given caches the results of givenType.
 	columns []*column
@@ -86,7 +88,7 @@ func unlessEnough(err error) error {
 // detectLayouts returns the layout of a file, or those of the selected members of an archive.
 func detectLayouts(ctx context.Context, f File, o *Options) ([]*layout, error) {
 	const charsetBytes, formatBytes = 4096, 512 // from which the encoding and the format are detected
-	l := &layout{file: f, options: o, unit: "row"}
+	l := &layout{file: f, options: o, unit: "row", geometries: make(map[string]uint32)}
 	start, err := l.head(ctx, charsetBytes)
 	if err != nil {
 		return nil, err

@@ -33,6 +33,8 @@ func (t *Table) reportLosses(out *Column, why string) {
 	losses := []loss{{o.Defaults[strings.ToLower(out.Name)], tally{n: int(t.Rows) - c.cells.with(0).n},
 		" is NULL, not its default, in {n} row{s} without it"}}
 	switch k := out.notation; {
+	case out.sql.shape != nil:
+		losses = append(losses, out.shapeLosses()...)
 	case k == text || k == hexadecimal:
 		losses = slices.Concat(losses, out.textReasons(why), out.textLosses())
 	case numbers.has(k):

@@ -32,6 +32,8 @@ type Options struct {
 	FirstYear int
 	// Decimal is the decimal separator: a point or a comma.
 	Decimal byte
+	// AxisOrder is the order of the coordinates in WKT and WKB for a column with SRID 4326.
+	AxisOrder AxisOrder
 	// AllText makes every column text, with the cells as the file has them. Types takes precedence.
 	AllText bool
 	// Types maps lower-case column names to SQL types.
@@ -125,6 +127,9 @@ func (o *Options) Set(name, value string) error {
 	case "date-order":
 		o.Order = Order(value)
 		want, valid = "dmy, mdy or ymd", o.Order == DayFirst || o.Order == MonthFirst || o.Order == YearFirst
+	case "axis-order":
+		o.AxisOrder = AxisOrder(value)
+		want, valid = "long-lat or lat-long", o.AxisOrder == LongitudeFirst || o.AxisOrder == LatitudeFirst
 	case "header":
 		want = "auto, yes or no"
 		o.Header, valid = map[string]Header{"auto": AnyHeader, "yes": WithHeader, "no": NoHeader}[value]

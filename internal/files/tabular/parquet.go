@@ -53,6 +53,7 @@ func (l *layout) detectParquet(ctx context.Context) error {
 			l.reportLeaves(n, file.Leaves[n.First:n.End])
 			l.names, l.declared = append(l.names, n.Name), append(l.declared, declared)
 		}
+		p.readGeometries(file)
 		p.readHints(file)
 		return nil
 	})
@@ -64,7 +65,9 @@ func (l *layout) reportLeaves(column *parquet.Node, leaves []*parquet.Node) {
 		name := shorten(column.Name)
 		clock, _ := logicalType(n).(*format.TimeType)
 		decimal, _ := logicalType(n).(*format.DecimalType)
+		_, isGeometry := annotatedCRS(n)
 		switch applied := annotatedLeaf(n).append != nil; {
+		case isGeometry && isBinaryColumn(column):
 		case applied && clock != nil && clock.IsAdjustedToUTC:
 			l.report("column %s has times of day that are marked as UTC; they are stored unchanged, without a time zone", name)
 		case applied && decimal != nil && decimal.Scale > 0 && isNested(column):

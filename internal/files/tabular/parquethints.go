@@ -17,7 +17,6 @@ import (
 var omittedMetadata = []struct{ key, finding string }{
 	{"org.apache.spark.legacyDateTime", legacyCalendar}, {"org.apache.spark.legacyINT96", legacyCalendar},
 	{"PANDAS_ATTRS", "the attrs of the pandas data frame were left out"},
-	{"geo", "geometries are stored in the file's encoding, usually WKB, without their coordinate reference system"},
 }
 
 const legacyCalendar = "Spark wrote the file in its legacy calendar, " +
@@ -103,6 +102,7 @@ func (p *parquetFile) applyArrowField(i int, file *parquet.File, f parquet.Arrow
 	var parameters struct{ Freq, Closed string }
 	valid := json.Unmarshal([]byte(f.Parameters), &parameters) == nil
 	name, integer := shorten(n.Name), !isNested(n) && n.Type.V == format.Int64
+	_, isGeometry := p.geometries[p.names[i]]
 	switch period := periodLeaf(parameters.Freq); {
 	case f.Extension == "pandas.period" && valid && integer && period.append != nil:
 		p.leaves[n.First], p.declared[i], p.units[i] = period, period.declared, "period "+shorten(parameters.Freq)
@@ -111,6 +111,8 @@ func (p *parquetFile) applyArrowField(i int, file *parquet.File, f parquet.Arrow
 	case f.Extension == "pandas.interval" && valid:
 		p.units[i] = "closed: " + shorten(parameters.Closed)
 		p.report("column %s has pandas intervals (%s), which are stored as their bounds", name, p.units[i])
+		f.Extension = ""
+	case f.Extension == "geoarrow.wkb" && isGeometry:
 		f.Extension = ""
 	case f.DurationUnit != "" && integer:
 		p.units[i], p.durations[i] = f.DurationUnit, durationUnits[f.DurationUnit]

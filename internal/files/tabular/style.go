@@ -78,10 +78,13 @@ func (l *layout) findStyles(ctx context.Context) error {
 	return err
 }
 
-// checkTypes returns an error if a cell is not the number or time that the given type of its column needs, or is in another style
-// than the column. It returns an AmbiguousError if that depends on a choice between equally frequent notations.
+// checkTypes returns an error if a cell is not the number, time or geometry that the given type of its column needs, or is in
+// another style than the column. It returns an AmbiguousError if that depends on a choice between equally frequent notations.
 func (l *layout) checkTypes(r *record) (question error) {
 	for i, v := range r.cells {
+		if err := l.checkShape(i, v); err != nil {
+			return err
+		}
 		own, checked := l.styleOf(i, v)
 		if !checked {
 			continue

@@ -23,6 +23,8 @@ type sqlType struct {
 	scale int
 	// length is the first argument, or 0.
 	length int
+	// shape is nil unless the type is one of geometries.
+	shape *shapeType
 }
 
 // typeAliases maps synonyms to the usual names of types.
@@ -43,7 +45,7 @@ func parseType(text string) sqlType {
 	if len(words) == 0 {
 		return sqlType{}
 	}
-	t := sqlType{name: cmp.Or(typeAliases[words[0]], words[0])}
+	t := sqlType{name: cmp.Or(typeAliases[words[0]], words[0]), shape: parseShapeType(words)}
 	argument := func(i int) int { return max(smallNumber(entry(words, i)), 0) }
 	if t.length = argument(1); t.name == "CHAR" && slices.Contains(words, "VARYING") {
 		t.name = "VARCHAR"

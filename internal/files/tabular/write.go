@@ -87,6 +87,11 @@ func (t *Table) convertRow(values [][]byte, l *layout, r *record) error {
 			continue
 		}
 		switch c := &t.Columns[at]; {
+		case c.sql.shape != nil:
+			if values[at], ok = c.appendShape(values[at][:0], l, i, v); !ok {
+				return errChanged
+			}
+			continue
 		case c.sql.members != nil && c.isIndex(v):
 			return fmt.Errorf("%s is not a member of column %s", v.text, c.Name)
 		case c.notation == nested && v.form == textual && l.json: // the strings of a JSON file stay strings

@@ -58,7 +58,7 @@ func New(stmt *ast.ImportIntoStmt, warn func(schema.Warning)) (*Import, error) {
 var sharedImportOptions = map[string]string{
 	"skip_rows": "skip-rows", "fields_terminated_by": "separator", "character_set": "encoding", "date_order": "date-order",
 	"first_year": "first-year", "decimal_separator": "decimal", "dialect": "dialect", "header": "header", "sheet": "sheet",
-	"zip_member": "member", "json_path": "json-path", "comment_prefix": "comment",
+	"zip_member": "member", "json_path": "json-path", "comment_prefix": "comment", "axis_order": "axis-order",
 }
 
 // spellImportOption implements tabular.Options.Spell.
@@ -94,7 +94,7 @@ func (i *Import) set(name, value string) bool {
 		return value == "\n" || value == "\r\n" || value == "\r" // the reader detects the line ending from the file
 	case "decimal": // a reserved word, which needs backquotes
 		name = "decimal_separator"
-	case "date_order", "dialect", "header":
+	case "date_order", "axis_order", "dialect", "header":
 		value = strings.ToLower(value)
 	}
 	shared, known := sharedImportOptions[name]

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
@@ -28,7 +29,7 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 	}
 	for _, c := range t.Named() {
 		target.Others = append(target.Others, tabular.TargetColumn{
-			Name: c.Name, Type: schema.TypeString(c.Type), Optional: implicit && c.Invisible,
+			Name: c.Name, Type: importType(c), Optional: implicit && c.Invisible,
 			NotNull: mysql.HasNotNullFlag(uint(c.Type.Flag)), AutoIncrement: c.IsAutoIncrement(), Generated: c.Generated != nil,
 		})
 	}
@@ -57,6 +58,14 @@ func importTarget(t *schema.Table, list []*ast.ColumnNameOrUserVar) (*tabular.Ta
 		destinations[strings.ToLower(name)] = dest
 	}
 	return target, destinations
+}
+
+// importType returns the type of a column, with its SRID.
+func importType(c *schema.Column) string {
+	if srid, ok := spatial.SRIDOf(c.Type); ok {
+		return fmt.Sprintf("%s SRID %d", schema.TypeString(c.Type), srid)
+	}
+	return schema.TypeString(c.Type)
 }
 
 // checkImportVariables fails unless each variable that the SET clause of stmt reads is filled by exactly one column of the

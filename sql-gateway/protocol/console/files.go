@@ -33,6 +33,7 @@ type readOptions struct {
 	Member    string `json:"member,omitempty"`
 	Comment   string `json:"comment,omitempty"`
 	JSONPath  string `json:"json_path,omitempty"`
+	AxisOrder string `json:"axis_order,omitempty"`
 	AllText   bool   `json:"all_text,omitempty"`
 	KeepRows  bool   `json:"keep_rows,omitempty"`
 }
@@ -42,7 +43,7 @@ func (r *readOptions) texts() map[string]*string {
 	return map[string]*string{
 		"separator": &r.Separator, "encoding": &r.Encoding, "date-order": &r.Order, "decimal": &r.Decimal, "dialect": &r.Dialect,
 		"skip-rows": &r.SkipRows, "first-year": &r.FirstYear, "sheet": &r.Sheet, "member": &r.Member,
-		"comment": &r.Comment, "json-path": &r.JSONPath,
+		"comment": &r.Comment, "json-path": &r.JSONPath, "axis-order": &r.AxisOrder,
 	}
 }
 

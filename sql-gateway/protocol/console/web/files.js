@@ -24,6 +24,7 @@ const ways = {
   member: ["Member"],
   comment: ["Comment"],
   json_path: ["Json path"],
+  axis_order: ["Axis order", { [detected]: "", "long-lat": "long-lat", "lat-long": "lat-long" }],
 };
 
 const choice = (name, options, change) => el("select", { "aria-label": name, change }, options.map((o) => el("option", o)));
