@@ -9,8 +9,8 @@ import (
 	"github.com/peterstace/simplefeatures/rtree"
 )
 
-// The library's overlays are exact. A corner that lies on an edge of another shape, such as (0.3 0.1) on the way to (3 1), is beside
-// it once the numbers are doubles, and so is a corner that an intersection has computed. Like MySQL, overlays tolerate that.
+// The library's overlays are exact. A corner that lies on an edge of another shape, such as (0.3 0.1) on the way to (3 1), is
+// beside it once the numbers are doubles, and so is a corner that an intersection has computed. MySQL tolerates that.
 
 // snapExponent is that of the tolerance, relative to the greatest coordinate. It is 512 units in the last place.
 const snapExponent = -44

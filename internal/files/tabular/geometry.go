@@ -111,7 +111,8 @@ func (l *layout) readShape(i int, c cell) (spatial.Value, shapeClass, error) {
 	}
 	s := shapeClass{kind: v.Kind(), source: sridSources[notation], srid: v.SRID()}
 	s.longLat, s.latLong = v.InDegrees()
-	if srid, ok := l.geometries[entry(l.names, i)]; ok && (s.source == fromColumn || s.source == fromFormat && s.srid == spatial.WGS84) {
+	srid, declared := l.geometries[entry(l.names, i)]
+	if declared && (s.source == fromColumn || s.source == fromFormat && s.srid == spatial.WGS84) {
 		s.source, s.srid = fromFormat, srid
 	}
 	return v, s, nil

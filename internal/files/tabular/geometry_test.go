@@ -145,7 +145,8 @@ func TestGeoJSON(t *testing.T) {
 
 // geoParquet returns a file whose column v has one value, and the given further members in its description.
 func geoParquet(t *testing.T, wkb, members string) string {
-	metadata := arrow.MetadataFrom(map[string]string{"geo": `{"primary_column":"v","columns":{"v":{"encoding":"WKB"` + members + `}}}`})
+	geo := `{"primary_column":"v","columns":{"v":{"encoding":"WKB"` + members + `}}}`
+	metadata := arrow.MetadataFrom(map[string]string{"geo": geo})
 	schema := arrow.NewSchema([]arrow.Field{field("v", arrow.BinaryTypes.Binary)}, &metadata)
 	record, _, err := array.RecordFromJSON(memory.DefaultAllocator, schema, strings.NewReader(`[{"v":"`+base64OfHex(t, wkb)+`"}]`))
 	require.NoError(t, err)

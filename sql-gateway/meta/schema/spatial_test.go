@@ -21,7 +21,9 @@ func TestSpatialExpressionsNeedTheFeature(t *testing.T) {
 
 // Release 0.6.0 has geometries, but could not write a table that calls a later function.
 func TestLaterSpatialFunctionsNeedTheirOwnFeature(t *testing.T) {
-	for text, needs := range map[string]bool{"st_isvalid(`g`)": true, "(st_area(st_union(`g`,`h`)) > 0)": true, "st_isempty(`g`)": false} {
+	for text, needs := range map[string]bool{
+		"st_isvalid(`g`)": true, "(st_area(st_union(`g`,`h`)) > 0)": true, "st_isempty(`g`)": false,
+	} {
 		table := &Table{Checks: []*Check{{Expr: text}}}
 		require.Equal(t, needs, slices.Contains(table.Needs(), feature.SpatialOperations), text)
 	}
