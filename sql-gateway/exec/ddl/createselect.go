@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -77,8 +78,24 @@ func (s *Statement) queryColumns(query ast.ResultSetNode) ([]*schema.Column, err
 	out := make([]*schema.Column, len(p.Fields))
 	for i, f := range p.Fields {
 		out[i] = columnFor(f)
+		if err := s.recollateSystemText(f, out[i].Type); err != nil {
+			return nil, err
+		}
 	}
 	return out, checkDistinct(out)
+}
+
+// recollateSystemText gives the copy of a system table's text column the default collation, with MySQL compatibility. The copy is an
+// ordinary column, so the system table's collation would conflict with that of the other tables.
+func (s *Statement) recollateSystemText(f logical.Field, ft *tipb.FieldType) error {
+	if f.Origin == nil || !f.Origin.Virtual || !schema.HasCollation(ft) || s.Vars.Compatibility() != compat.MySQL {
+		return nil
+	}
+	co, err := schema.DefaultCollation(ft.Charset, s.Vars.Text)
+	if err == nil {
+		ft.Collate = -int32(co.ID)
+	}
+	return err
 }
 
 // checkDistinct rejects two columns with the same name.

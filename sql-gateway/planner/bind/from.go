@@ -219,6 +219,9 @@ func (b *builder) newScan(t *schema.Table, alias string) *logical.Scan {
 		}
 		s.Cols = append(s.Cols, b.NewColumn(c.Type, strings.ToLower(alias+"."+c.Name)))
 		s.Offsets = append(s.Offsets, i)
+		if t.Virtual {
+			asSystemText(s.Cols[len(s.Cols)-1])
+		}
 	}
 	if t.IntHandle < 0 && !t.CommonHandle && !t.Virtual {
 		ft := scalar.WithFlag(scalar.IntType(), column.FlagNotNull, 0)
@@ -487,6 +490,7 @@ func (b *builder) eitherOf(n logical.Node, names []*name, using [][2]*name) (log
 			return nil, nil, err
 		}
 		col := b.NewColumn(scalar.Nullable(e.Type), u[0].attr)
+		col.Yields = e.Yields
 		p.Exprs, p.Out = append(p.Exprs, e), append(p.Out, col)
 		left := *u[0]
 		left.merged = true

@@ -345,6 +345,8 @@ func (g *grouping) enter(f *logical.AggFunc, key string, ft *tipb.FieldType) *sc
 	f.Out = g.b.NewColumn(ft, "")
 	if returnsArgument(f.Tp) {
 		f.Out.InheritCoercion(f.Args[0])
+	} else if f.Tp == tipb.ExprType_GroupConcat {
+		f.Out.Yields = !slices.ContainsFunc(f.Args, func(a *scalar.Expr) bool { return a.Coercion <= 2 && !a.Yields })
 	}
 	g.funcs[key] = f
 	g.agg.Aggs = append(g.agg.Aggs, f)

@@ -65,6 +65,7 @@ func (b *builder) recursive(s *cteScope) (*rel, error) {
 	out := &rel{node: rec, fields: seed.fields}
 	for i, c := range seed.cols {
 		col := b.NewColumn(b.recursiveType(c.Type), "")
+		col.Yields = c.Yields
 		rec.Out = append(rec.Out, col)
 		out.fields[i].Type = col.Type
 	}
@@ -201,7 +202,8 @@ func (b *builder) workingRows(s *cteScope, sc *scope) (*rel, error) {
 	}
 	n := &logical.Working{Of: w.of}
 	for _, c := range w.of.Out {
-		n.Out = append(n.Out, b.NewColumn(c.Type, ""))
+		col := b.NewColumn(c.Type, "")
+		col.Yields, n.Out = c.Yields, append(n.Out, col)
 	}
 	return &rel{node: n, cols: n.Out, fields: slices.Clone(w.fields)}, nil
 }

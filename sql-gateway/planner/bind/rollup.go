@@ -23,6 +23,7 @@ func (g *grouping) expanded(child logical.Node, sets [][]int) *logical.Expand {
 	g.agg.Keys, g.agg.KeyCols, g.byKey = nil, nil, map[string]*scalar.Column{}
 	for _, k := range x.Keys {
 		col := g.b.NewColumn(scalar.Nullable(k.Type), "")
+		col.Yields = k.Yields
 		x.KeyCols = append(x.KeyCols, col)
 		if g.byKey[k.Key()] == nil {
 			g.byKey[k.Key()] = col

@@ -242,6 +242,7 @@ func (b *builder) membership(l, r *rel, not, all bool) (*rel, error) {
 	lp, rp := b.newProject(l.node, left), b.newProject(r.node, right)
 	for i, f := range out.fields { // a value may be of the common type as it is, while its column says another
 		lp.Out[i], rp.Out[i] = b.NewColumn(f.Type, ""), b.NewColumn(f.Type, "")
+		lp.Out[i].Yields = left[i].Yields && (right[i].Yields || right[i].Coercion > 2)
 	}
 	j.Left, j.Right = distinct(lp), rp
 	lcols, rcols := lp.Out, rp.Out
