@@ -192,6 +192,7 @@ func (c *Catalog) CreateTable(ctx context.Context, stmt *ast.CreateTableStmt) ([
 		if err := e.assignIDs(table); err != nil {
 			return err
 		}
+		e.next.SpellParents(table, table.ForeignKeys)
 		if err := e.next.CheckForeignKeys(table, schema.ChecksForeignKeys(ctx)); err != nil {
 			return err
 		}

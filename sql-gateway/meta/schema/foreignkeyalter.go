@@ -73,6 +73,7 @@ func (a *Alteration) FinishForeignKeys(ctx context.Context, s *Snapshot, old *Ta
 	}
 	a.Table.renameRefColumns(old, a.Table)
 	fresh := a.NewForeignKeys(old)
+	s.SpellParents(a.Table, fresh)
 	if err := s.checkKeyNames(a.Table, fresh); err != nil {
 		return err
 	}

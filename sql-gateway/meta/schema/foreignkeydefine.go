@@ -163,6 +163,21 @@ func (s *Snapshot) CheckForeignKeys(t *Table, checked bool) error {
 	return s.checkChildren(t, true)
 }
 
+// SpellParents gives the names in new foreign keys of t the spelling that they have in the parents, as far as these exist. Clients
+// look the names up, and other servers distinguish the case of table names.
+func (s *Snapshot) SpellParents(t *Table, keys []*ForeignKey) {
+	for _, f := range keys {
+		parent := s.parentOf(t, f)
+		if parent == nil {
+			continue
+		}
+		f.RefDB, f.RefTable = parent.DB, parent.Name
+		for i, offset := range parent.ParentColumns(f) {
+			f.RefColumns[i] = parent.Columns[offset].Name
+		}
+	}
+}
+
 // checkKeyNames checks that no other table in the database has a foreign key with the same name as one of keys.
 func (s *Snapshot) checkKeyNames(t *Table, keys []*ForeignKey) error {
 	for _, f := range keys {
