@@ -23,11 +23,15 @@ func (e command) changeAccounts() error {
 	logged := new(changes.SchemaChange)
 	warnings, err := s.gw.Catalog.ChangeAccounts(
 		changes.WithChange(e.ctx, logged), s.accountContext(e.now),
-		func(d *account.Draft) (err error) {
-			if err := accounts.Edit(d, e.node); err != nil {
+		func(d *account.Draft) error {
+			stmt, text, err := accounts.Effective(d, e.node, e.text, s.parser.mode)
+			if err != nil || stmt == nil {
 				return err
 			}
-			if logged.Statement, err = accounts.Logged(d, e.node, e.text, s.gw.Catalog.Current(), s.vars, s.parser.mode); err != nil {
+			if err := accounts.Edit(d, stmt); err != nil {
+				return err
+			}
+			if logged.Statement, err = accounts.Logged(d, stmt, text, s.gw.Catalog.Current(), s.vars, s.parser.mode); err != nil {
 				return err
 			}
 			return d.CheckSystemUsers(s.access())

@@ -34,21 +34,45 @@ func Logged(
 	}
 	node = withStoredNames(node, in, d.DB)
 	if node != stmt {
-		var b strings.Builder
-		flags := format.DefaultRestoreFlags
-		if !mode.HasNoBackslashEscapesMode() {
-			flags |= format.RestoreStringEscapeBackslash
-		}
-		if err := node.Restore(format.NewRestoreCtx(flags, &b)); err != nil {
+		var err error
+		if text, err = textOf(node, mode); err != nil {
 			return nil, err
 		}
-		text = b.String()
 	}
 	return &changes.Statement{
 		DB: d.DB, Text: text, User: d.User.User, Host: d.User.Host,
 		SQLMode: vars.Text("sql_mode"), TimeZone: vars.Text("time_zone"),
 		Collation: vars.Text("collation_connection"), ServerCollation: vars.Text("collation_server"), Accounts: true,
 	}, nil
+}
+
+// textOf prints a statement. The parser would print REVOKE ALL PRIVILEGES, GRANT OPTION with a level, which MySQL refuses.
+func textOf(node ast.StmtNode, mode mysql.SQLMode) (string, error) {
+	var b strings.Builder
+	flags := format.DefaultRestoreFlags
+	if !mode.HasNoBackslashEscapesMode() {
+		flags |= format.RestoreStringEscapeBackslash
+	}
+	err := node.Restore(format.NewRestoreCtx(flags, &b))
+	if users, everything := strings.CutPrefix(b.String(), "REVOKE ALL, GRANT OPTION ON *.* FROM "); everything {
+		return "REVOKE ALL PRIVILEGES, GRANT OPTION FROM " + users, err
+	}
+	return b.String(), err
+}
+
+// Effective returns the statement to apply and to log in place of stmt, and its text. An optional REVOKE becomes an ordinary one,
+// which all replicas understand, or nil if it has no effect.
+func Effective(d *account.Draft, stmt ast.StmtNode, text string, mode mysql.SQLMode) (ast.StmtNode, string, error) {
+	optional, ok := stmt.(*dialect.OptionalRevokeStmt)
+	if !ok {
+		return stmt, text, nil
+	}
+	stmt, err := d.Narrow(optional.StmtNode, optional.IfExists, optional.IgnoresUnknownUser)
+	if stmt == nil {
+		return nil, "", err
+	}
+	text, err = textOf(stmt, mode)
+	return stmt, text, err
 }
 
 // withStoredNames returns a GRANT or REVOKE with its database and table spelled as in s, because most replicas have case-sensitive

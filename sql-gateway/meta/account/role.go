@@ -78,16 +78,23 @@ func (d *Draft) RevokeRoles(stmt *ast.RevokeRoleStmt) error {
 	return d.eachAccount(stmt.Users, func(a *Account) error {
 		for _, r := range stmt.Roles {
 			role := roleName(r)
-			switch {
-			case slices.Contains(d.Mandatory, role):
-				return errMandatoryRole(role)
-			case d.get(role) == nil:
-				return errUnknownID(role)
+			if err := d.checkRevocable(role); err != nil {
+				return err
 			}
 			a.removeRole(role)
 		}
 		return nil
 	})
+}
+
+func (d *Draft) checkRevocable(role Name) error {
+	switch {
+	case slices.Contains(d.Mandatory, role):
+		return errMandatoryRole(role)
+	case d.get(role) == nil:
+		return errUnknownID(role)
+	}
+	return nil
 }
 
 func errMandatoryRole(role Name) error {

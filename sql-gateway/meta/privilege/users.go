@@ -51,6 +51,8 @@ func (c *Checker) checkAccountStmt(node ast.StmtNode) (known bool, err error) {
 		return true, c.grantRoles(n.Roles)
 	case *dialect.AdminGrantStmt:
 		return true, c.grantRoles(n.Roles)
+	case *dialect.OptionalRevokeStmt:
+		return c.checkAccountStmt(n.StmtNode)
 	case *ast.RevokeRoleStmt:
 		return true, c.grantRoles(n.Roles)
 	case *ast.GrantStmt:

@@ -13,6 +13,7 @@ import (
 func init() {
 	extend(
 		statement("grant", parseAdminGrant),
+		statement("revoke", parseOptionalRevoke).needs(feature.OptionalRevokes),
 		statement("create user", parseCreateUser).needs(feature.StoredSyntax),
 		statement("alter user", parseAlterDefaultRole),
 	)
@@ -27,6 +28,27 @@ func parseAdminGrant(s *source) ast.StmtNode {
 		return nil
 	}
 	return &AdminGrantStmt{parseAs[*ast.GrantRoleStmt](s, "GRANT")}
+}
+
+// OptionalRevokeStmt is a REVOKE of privileges or roles with IF EXISTS or IGNORE UNKNOWN USER.
+type OptionalRevokeStmt struct {
+	ast.StmtNode                 // without these clauses
+	IfExists, IgnoresUnknownUser bool
+}
+
+// parseOptionalRevoke parses REVOKE [IF EXISTS] ... [IGNORE UNKNOWN USER].
+func parseOptionalRevoke(s *source) ast.StmtNode {
+	stmt := &OptionalRevokeStmt{IfExists: s.Match(s.Pos, "if exists")}
+	if stmt.IfExists {
+		s.Pos += 2
+	}
+	if stmt.IgnoresUnknownUser = s.cutSuffix("ignore unknown user"); !stmt.IfExists && !stmt.IgnoresUnknownUser {
+		return nil
+	}
+	if stmt.StmtNode = parseAs[ast.StmtNode](s, "REVOKE"); stmt.StmtNode == nil {
+		return nil
+	}
+	return stmt
 }
 
 // parseAlterDefaultRole parses ALTER USER user DEFAULT ROLE role as SET DEFAULT ROLE role TO user.

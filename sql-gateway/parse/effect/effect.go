@@ -60,7 +60,7 @@ var effects = effectsOf(map[Effect][]ast.StmtNode{
 		&ast.CreateUserStmt{}, &dialect.CreateUserStmt{}, &ast.AlterUserStmt{}, &ast.RenameUserStmt{}, &ast.DropUserStmt{},
 		&ast.SetPwdStmt{}, &ast.SetDefaultRoleStmt{},
 		&ast.GrantStmt{}, &ast.GrantProxyStmt{}, &ast.GrantRoleStmt{}, &dialect.AdminGrantStmt{},
-		&ast.RevokeStmt{}, &ast.RevokeRoleStmt{},
+		&ast.RevokeStmt{}, &ast.RevokeRoleStmt{}, &dialect.OptionalRevokeStmt{},
 		&ast.KillStmt{}, &ast.FlushStmt{}, &dialect.FlushListStmt{}, &dialect.InstanceLockStmt{}, &dialect.PurgeLogsStmt{},
 		&ast.AdminStmt{},
 		&ast.SetConfigStmt{}, &ast.AlterInstanceStmt{}, &ast.ShutdownStmt{}, &ast.RestartStmt{},
@@ -92,7 +92,8 @@ func Of(node ast.StmtNode) Effect { return effects[reflect.TypeOf(node)] }
 func ChangesAccounts(node ast.StmtNode) bool {
 	switch node.(type) {
 	case *dialect.CreateUserStmt, *ast.AlterUserStmt, *ast.DropUserStmt, *ast.RenameUserStmt, *ast.SetPwdStmt,
-		*ast.GrantStmt, *ast.RevokeStmt, *ast.GrantRoleStmt, *dialect.AdminGrantStmt, *ast.RevokeRoleStmt, *ast.SetDefaultRoleStmt:
+		*ast.GrantStmt, *ast.RevokeStmt, *ast.GrantRoleStmt, *dialect.AdminGrantStmt, *ast.RevokeRoleStmt, *ast.SetDefaultRoleStmt,
+		*dialect.OptionalRevokeStmt:
 		return true
 	}
 	return false

@@ -457,7 +457,10 @@ func TestAccountStatementsAreLoggedWithHashes(t *testing.T) {
 		"GRANT SELECT, INSERT ON TEST.* TO reader", "GRANT RESTORE_ADMIN ON *.* TO joe",
 		"GRANT BACKUP_ADMIN, RESTORE_ADMIN ON *.* TO joe WITH GRANT OPTION",
 		"GRANT reader TO joe WITH ADMIN OPTION", "SET DEFAULT ROLE reader TO joe", "REVOKE INSERT ON test.* FROM reader",
-		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe", "RENAME USER joe TO jim", "DROP USER jim, ann@localhost")
+		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe", "REVOKE IF EXISTS DELETE ON other.* FROM joe",
+		"REVOKE IF EXISTS SELECT ON test.* FROM joe, reader, nobody IGNORE UNKNOWN USER",
+		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe, nobody IGNORE UNKNOWN USER",
+		"RENAME USER joe TO jim", "DROP USER jim, ann@localhost")
 	r.next()
 	hash := regexp.MustCompile(`(?s)AS '\$A\$.*?[./0-9A-Za-z]{43}'`)
 	const plugin = "IDENTIFIED WITH 'caching_sha2_password'"
@@ -468,6 +471,7 @@ func TestAccountStatementsAreLoggedWithHashes(t *testing.T) {
 		"GRANT BACKUP_ADMIN ON *.* TO `joe`@`%` WITH GRANT OPTION",
 		"GRANT reader TO joe WITH ADMIN OPTION", "SET DEFAULT ROLE reader TO joe", "REVOKE INSERT ON test.* FROM reader",
 		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe",
+		"REVOKE SELECT ON `test`.* FROM `reader`@`%`", "REVOKE ALL PRIVILEGES, GRANT OPTION FROM `joe`@`%`",
 		"RENAME USER joe TO jim", "DROP USER jim, ann@localhost",
 	} {
 		require.Equal(t, "test: "+want, hash.ReplaceAllString(r.next(), "<hash>"))
