@@ -49,6 +49,7 @@ var resolvers = map[string][]string{
 	// Work without privileges.
 	".Trusted": {
 		"planner/materialize.bindDefinition", // maintains a view; creating or reading it binds the query with privileges
+		"session.Columns",                    // reports only the types of a view's columns, which its callers filter for the account
 		"exec/dml/dmltest.Plan",              // has no accounts
 	},
 	"trustedTables": {

@@ -44,6 +44,7 @@ type Process struct {
 	shape     *history.Shape          // of the running or last statement; nil if that is not recorded
 	blockers  blockers                // of the same
 	locks     lockLog                 // of the open or last transaction
+	memoryMax int64                   // the most that the operators of an ended statement have held, in bytes
 }
 
 // Statement describes a running statement for the process list.
@@ -132,8 +133,24 @@ func (p *Process) End() {
 	if p.dump != "" || p.ctx.awaited.Load() {
 		p.cancel(nil)
 	}
+	p.memoryMax = max(p.memoryMax, p.statementMemoryMax())
 	p.statement, p.timer, p.dump = Statement{Since: time.Now()}, nil, ""
 	p.setCancel(nil)
+}
+
+// statementMemoryMax returns the most that the operators of the running statement have held. The caller holds mu.
+func (p *Process) statementMemoryMax() int64 {
+	if p.statement.Memory == nil {
+		return 0
+	}
+	return p.statement.Memory.Load().Peak()
+}
+
+// sessionMemoryMax returns the most that the operators of any statement have held.
+func (p *Process) sessionMemoryMax() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return max(p.memoryMax, p.statementMemoryMax())
 }
 
 // SetReplica records that the client has registered as a replica.
@@ -251,6 +268,8 @@ func (p *Process) info(digests *insight.Recorder) infoschema.Process {
 		ID: p.conn.ID(), User: p.conn.User(), Host: p.conn.RemoteAddr(), Attributes: p.conn.Attributes(),
 		DB: p.db, Command: "Sleep", Info: st.Text, Since: st.Since, StartTS: p.startTS(),
 	}
+	out.StatementMemoryMax = p.statementMemoryMax()
+	out.SessionMemoryMax = max(p.memoryMax, out.StatementMemoryMax)
 	if st.Memory != nil {
 		out.Command, out.State = "Query", "executing"
 		out.Digest, out.Memory = digests.Digest(st.Text, st.Mode), st.Memory.Load().Used()

@@ -189,10 +189,18 @@ func (r *Registry) countLogin(p *Process) {
 	p.counted.Total++
 }
 
+// countMemory includes the session's memory in the maximum of its origin. The caller holds Registry.mu.
+func (p *Process) countMemory() { p.counted.MemoryMax = max(p.counted.MemoryMax, p.sessionMemoryMax()) }
+
 // LoginCounts returns the numbers of connections by origin.
 func (r *Registry) LoginCounts() (list []infoschema.Logins) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	for _, p := range r.clients {
+		if p.counted != nil {
+			p.countMemory()
+		}
+	}
 	for _, l := range r.origins {
 		list = append(list, *l)
 	}
@@ -237,6 +245,7 @@ func (r *Registry) Unregister(p *Process) {
 		delete(r.clients, p.conn.ID())
 		if p.counted != nil {
 			p.counted.Current--
+			p.countMemory()
 		}
 		if r.logins[p.admittedAs]--; r.logins[p.admittedAs] == 0 {
 			delete(r.logins, p.admittedAs)

@@ -44,14 +44,15 @@ func TestPerformanceSummaries(t *testing.T) {
 		from performance_schema.table_io_waits_summary_by_index_usage where object_schema = 'summed' order by 1`
 	const unused = "select index_name from sys.schema_unused_indexes where object_schema = 'summed'"
 	const digests = `select count_star, sum_rows_sent, sum_no_index_used, avg_timer_wait = sum_timer_wait div 6,
-		min_timer_wait between 1 and avg_timer_wait, query_sample_timer_wait = max_timer_wait, first_seen < last_seen
+		min_timer_wait between 1 and avg_timer_wait, query_sample_timer_wait = max_timer_wait, first_seen < last_seen,
+		quantile_95 = max_timer_wait and quantile_999 = quantile_95, sum_cpu_time
 		from performance_schema.events_statements_summary_by_digest where schema_name = 'summed' and digest_text like 'select sum%'`
 	for _, conn := range c {
 		require.Equal(t, []string{"|6|2|1|1", "a|1|0|0|0", "b|0|0|0|0", "PRIMARY|7|0|0|0", "u|0|0|0|0"}, lines(t, conn.Conn, usage))
 		require.Equal(t, []string{"b"}, lines(t, conn.Conn, unused))
-		require.Equal(t, []string{"6|6|6|1|1|1|1"}, lines(t, conn.Conn, digests))
-		require.Equal(t, []string{"6"}, lines(t, conn.Conn,
-			"select exec_count from sys.statement_analysis where db = 'summed' and query like 'select sum%'"))
+		require.Equal(t, []string{"6|6|6|1|1|1|1|1|0"}, lines(t, conn.Conn, digests))
+		require.Equal(t, []string{"6|*|6"}, lines(t, conn.Conn,
+			"select exec_count, full_scan, rows_sent from sys.statement_analysis where db = 'summed' and query like 'select sum%'"))
 	}
 	do(t, c[0].Conn, "truncate performance_schema.events_statements_summary_by_digest", "truncate performance_schema.host_cache",
 		"truncate performance_schema.table_io_waits_summary_by_index_usage")
@@ -153,7 +154,8 @@ func TestPerformancePrivileges(t *testing.T) {
 		"user from performance_schema.processlist":                                               {"observer", "observer"},
 		"count(*) from performance_schema.events_statements_current":                             {"1"},
 		"count(distinct processlist_id) from performance_schema.session_connect_attrs":           {"2"},
-		"* from performance_schema.users":                                                        {"observer|2|2"},
+		"user, current_connections, total_connections from performance_schema.users":             {"observer|2|2"},
+		"count(distinct processlist_id) from performance_schema.session_account_connect_attrs":   {"2"},
 		"object_name from performance_schema.metadata_locks":                                     {"open"},
 		"object_name, count_fetch from performance_schema.table_io_waits_summary_by_table":       {"open|2"},
 		"variable_name, variable_value from performance_schema.user_variables_by_thread limit 5": {"mine|1"},
@@ -197,4 +199,16 @@ func TestInnoDBTransactionsOfAllGateways(t *testing.T) {
 	require.Equal(t, ids[0]+","+ids[1], queryString(t, reader, query))
 	mustExec(t, db, "grant process on *.* to trxone")
 	require.Equal(t, list, queryString(t, reader, query))
+}
+
+// A session's greatest memory outlasts its statement.
+func TestMemoryOfSessions(t *testing.T) {
+	parallel(t)
+	db := openAdmin(t, "sorter")
+	mustExec(t, db, "create user sorter")
+	c := mustLogin(t, serverOf(t), "sorter", "", "")
+	lines(t, c, "select word from information_schema.keywords order by reverse(word)")
+	require.Equal(t, "1", queryString(t, c,
+		"select max_total_memory > 1000 from performance_schema.threads where processlist_id = connection_id()"))
+	require.Equal(t, "1", queryString(t, c, "select max_session_total_memory > 1000 from performance_schema.users"))
 }

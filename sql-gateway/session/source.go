@@ -9,8 +9,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/exec/accounts"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -35,6 +37,9 @@ func (src source) Schema() *schema.Snapshot { return src.e.s.visibleSchema(src.e
 
 // Catalog implements infoschema.Source.
 func (src source) Catalog() infoschema.Catalog { return src.e.s.gw.Catalog }
+
+// MandatoryRoles implements infoschema.Source.
+func (src source) MandatoryRoles() []account.Name { return accounts.MandatoryRoles(src.e.s.gw.Globals) }
 
 // Client implements infoschema.Source.
 func (src source) Client() *kvclient.Client { return src.e.s.gw.Client }

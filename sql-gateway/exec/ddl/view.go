@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // createView executes CREATE [MATERIALIZED] VIEW and ALTER VIEW.
@@ -104,19 +105,33 @@ func (s *Statement) defineView(stmt *dialect.CreateViewStmt) (columns []*schema.
 		return nil, nil, schema.NewError(mysql.ErrViewWrongList)
 	}
 	def = s.viewOptions(stmt)
-	for i, f := range p.Fields {
+	aliases := make(map[string]bool)
+	astutil.Each(query, func(f *ast.SelectField) { aliases[f.AsName.O] = f.AsName.O != "" })
+	columns = ViewColumns(p.Fields)
+	for i, c := range columns {
 		if len(stmt.Cols) > 0 {
-			f.Name = stmt.Cols[i].O
+			c.Name = stmt.Cols[i].O
+		} else if !schema.IsValidColumnName(c.Name) && !aliases[c.Name] {
+			c.Name = schema.ExpressionName(i + 1)
 		}
-		like := columnFor(f)
-		def.Columns, columns = append(def.Columns, f.Name), append(columns, &schema.Column{
-			ID: int64(i) + 1, Name: f.Name, Offset: i, Type: like.Type, Comment: like.Comment, OnUpdateNow: like.OnUpdateNow,
-			HasDefault: like.HasDefault, DefaultNull: like.DefaultNull, Default: like.Default, DefaultExpr: like.DefaultExpr,
-		})
+		def.Columns = append(def.Columns, c.Name)
 	}
 	astutil.Each(query, stars.expand)
 	def.Select, err = dialect.PrintQuery(query, s.DB)
 	return columns, def, cmp.Or(err, checkDistinct(columns))
+}
+
+// ViewColumns describes the columns of a view whose query has the given fields.
+func ViewColumns(fields []logical.Field) []*schema.Column {
+	columns := make([]*schema.Column, len(fields))
+	for i, f := range fields {
+		like := columnFor(f)
+		columns[i] = &schema.Column{
+			ID: int64(i) + 1, Name: f.Name, Offset: i, Type: like.Type, Comment: like.Comment, OnUpdateNow: like.OnUpdateNow,
+			HasDefault: like.HasDefault, DefaultNull: like.DefaultNull, Default: like.Default, DefaultExpr: like.DefaultExpr,
+		}
+	}
+	return columns
 }
 
 // viewOptions returns the definition of a view without its query.

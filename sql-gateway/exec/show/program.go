@@ -57,7 +57,8 @@ func createTrigger(_ context.Context, q *request, t *Result) error {
 	if held, _ := q.Access().Table(strings.ToLower(table.DB), strings.ToLower(table.Name)); held&account.Trigger == 0 {
 		return privilege.Lacks("TRIGGER")
 	}
-	t.Add(tr.Name, tr.SQLMode, schema.CreateTriggerText(table, tr), tr.Charset, tr.Collate, tr.DBCollate, time.UnixMicro(tr.Created))
+	t.Add(tr.Name, sysvar.PortableSQLMode(tr.SQLMode), schema.CreateTriggerText(table, tr),
+		tr.Charset, tr.Collate, tr.DBCollate, time.UnixMicro(tr.Created))
 	return nil
 }
 
@@ -67,7 +68,7 @@ func routineStatus(kind string) func(context.Context, *request, *Result) error {
 		rows, err := q.infoschema(ctx, "ROUTINES", nil)
 		for _, r := range rows {
 			if r[4] == kind {
-				t.Add(r[2], r[3], r[4], r[27], r[24], r[23], r[22], r[26], r[28], r[29], r[30])
+				t.Add(r[2], r[3], r[4], r[27], r[24], r[23], r[22], r[26], r[28], r[29], r[30], r[17])
 			}
 		}
 		t.like = 1
@@ -110,7 +111,7 @@ func createRoutine(kind string) func(context.Context, *request, *Result) error {
 			if row[15] == nil {
 				text = nil
 			}
-			t.Add(r.Name, r.SQLMode, text, r.Charset, r.Collate, r.DBCollate)
+			t.Add(r.Name, sysvar.PortableSQLMode(r.SQLMode), text, r.Charset, r.Collate, r.DBCollate)
 			return nil
 		}
 		return sqlerr.New(mysql.ErrSpDoesNotExist, kind, name)
@@ -148,6 +149,6 @@ func createEvent(_ context.Context, q *request, t *Result) error {
 		return err
 	}
 	text := schema.CreateEventText(r, zone, q.Compatibility())
-	t.Add(r.Name, r.SQLMode, r.Schedule.TimeZone, text, r.Charset, r.Collate, r.DBCollate)
+	t.Add(r.Name, sysvar.PortableSQLMode(r.SQLMode), r.Schedule.TimeZone, text, r.Charset, r.Collate, r.DBCollate)
 	return nil
 }

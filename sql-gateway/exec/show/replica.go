@@ -81,7 +81,9 @@ func ChannelOf(s *replica.Status, now time.Time) infoschema.Channel {
 	state, alive := currentState(s, now)
 	out := infoschema.Channel{
 		Name: ch.Name, Host: ch.Host, Port: ch.Port, User: ch.User, AutoPosition: ch.AutoPosition, SourceUUID: state.ServerUUID,
-		Receiver: service(alive && state.Connected, state.IOError), Applier: service(alive && state.Applying, state.SQLError),
+		TLS: ch.TLS, VerifyCert: ch.VerifyCert, RetryCount: int64(ch.RetryCount), RetryInterval: int64(ch.ConnectRetry),
+		Heartbeat: ch.Heartbeat,
+		Receiver:  service(alive && state.Connected, state.IOError), Applier: service(alive && state.Applying, state.SQLError),
 	}
 	if out.Receiver.State == "OFF" && ch.Run && !s.HasFailed() {
 		out.Receiver.State = "CONNECTING"

@@ -123,7 +123,7 @@ func columns(_ context.Context, q *request, t *Result) error {
 			return err
 		}
 	}
-	for _, c := range tbl.Named() {
+	for _, c := range q.Columns(tbl) {
 		privileges, ok := infoschema.PrivilegesOn(q.Access(), tbl, c)
 		if !ok || q.stmt.Column != nil && !strings.EqualFold(q.stmt.Column.Name.L, c.Name) {
 			continue
@@ -246,5 +246,5 @@ var (
 		"Status", "#Originator", "character_set_client", "collation_connection", "Database Collation"}
 	routineColumns = []string{"Db", "Name", "Type", "Definer", "@Modified", "@Created", "Security_type",
 		"Comment", "character_set_client",
-		"collation_connection", "Database Collation"}
+		"collation_connection", "Database Collation", "Language"}
 )

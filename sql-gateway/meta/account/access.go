@@ -62,6 +62,11 @@ func (s *Set) roleClosure(name Name, roles []Name) []*Account {
 	return out
 }
 
+// WithInherited returns the given roles, and all roles granted to those transitively. It omits the account itself.
+func (s *Set) WithInherited(name Name, roles []Name) []*Account {
+	return slices.DeleteFunc(s.roleClosure(name, roles), func(a *Account) bool { return a.Name == name })
+}
+
 func (a *Access) addGlobal(g *Grants) {
 	a.global |= g.Global
 	if len(g.Dynamic) > 0 {

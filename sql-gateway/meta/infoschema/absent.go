@@ -6,9 +6,19 @@ package infoschema
 // absentDefinitions are those of information_schema, in the format of definitions.
 const absentDefinitions = `
 INNODB_CMP
-	page_size i, compress_ops i, compress_ops_ok i, compress_time i, uncompress_ops i, uncompress_time i
+	page_size i, ` + compressionColumns + `
+INNODB_CMP_RESET
+	page_size i, ` + compressionColumns + `
+INNODB_CMP_PER_INDEX
+	database_name s, table_name s, index_name s, ` + compressionColumns + `
+INNODB_CMP_PER_INDEX_RESET
+	database_name s, table_name s, index_name s, ` + compressionColumns + `
 INNODB_CMPMEM
-	page_size i, buffer_pool_instance i, pages_used i, pages_free i, relocation_ops i, relocation_time i
+	` + compressedPageColumns + `
+INNODB_CMPMEM_RESET
+	` + compressedPageColumns + `
+TABLESPACES_EXTENSIONS
+	TABLESPACE_NAME l, ENGINE_ATTRIBUTE j
 INNODB_METRICS
 	NAME l, SUBSYSTEM l, COUNT i, MAX_COUNT i, MIN_COUNT i, AVG_COUNT f, COUNT_RESET i, MAX_COUNT_RESET i, MIN_COUNT_RESET i,
 	AVG_COUNT_RESET f, TIME_ENABLED d, TIME_DISABLED d, TIME_ELAPSED i, TIME_RESET d, STATUS s, TYPE s, COMMENT l
@@ -22,6 +32,11 @@ PROFILING
 	BLOCK_OPS_OUT i, MESSAGES_SENT i, MESSAGES_RECEIVED i, PAGE_FAULTS_MAJOR i, PAGE_FAULTS_MINOR i, SWAPS i, SOURCE_FUNCTION s,
 	SOURCE_FILE s, SOURCE_LINE i
 `
+
+const (
+	compressionColumns    = "compress_ops i, compress_ops_ok i, compress_time i, uncompress_ops i, uncompress_time i"
+	compressedPageColumns = "page_size i, buffer_pool_instance i, pages_used i, pages_free i, relocation_ops i, relocation_time i"
+)
 
 // absentTables are those of performance_schema. Gateways have no data files, do not resolve host names, and do not take part in
 // group replication.
@@ -42,8 +57,9 @@ func absentTables() []performanceTable {
 			COUNT_MAX_USER_CONNECTIONS_PER_HOUR_ERRORS i, COUNT_DEFAULT_DATABASE_ERRORS i, COUNT_INIT_CONNECT_ERRORS i,
 			COUNT_LOCAL_ERRORS i, COUNT_UNKNOWN_ERRORS i, FIRST_SEEN d, LAST_SEEN d, FIRST_ERROR_SEEN d, LAST_ERROR_SEEN d`,
 	}, {
-		name:    "replication_group_members",
-		columns: "CHANNEL_NAME s, MEMBER_ID s, MEMBER_HOST l, MEMBER_PORT i, MEMBER_STATE s, MEMBER_ROLE s, MEMBER_VERSION s",
+		name: "replication_group_members",
+		columns: `CHANNEL_NAME s, MEMBER_ID s, MEMBER_HOST l, MEMBER_PORT i, MEMBER_STATE s, MEMBER_ROLE s, MEMBER_VERSION s,
+			MEMBER_COMMUNICATION_STACK s`,
 	}, {
 		name: "replication_group_member_stats",
 		columns: `CHANNEL_NAME s, VIEW_ID s, MEMBER_ID s, COUNT_TRANSACTIONS_IN_QUEUE u, COUNT_TRANSACTIONS_CHECKED u,

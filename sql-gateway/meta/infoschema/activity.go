@@ -56,6 +56,8 @@ type Process struct {
 	Digest               *insight.Digest
 	Memory               int64             // bytes that the statement's operators hold
 	Attributes           map[string]string // sent by the client when it connected; read-only
+	// StatementMemoryMax and SessionMemoryMax are the greatest Memory of the running statement, and of all statements so far.
+	StatementMemoryMax, SessionMemoryMax int64
 	// AsHolder is zero unless the session has run a recorded statement. Waits and Blocker are those of a running one.
 	AsHolder history.Holder
 	Waits    waits.Times
@@ -155,7 +157,8 @@ func statementRow(src Source, s *insight.Summary) Row {
 		avg(s.Parse), ns(s.Parse.Max), avg(s.Compile), ns(s.Compile.Max), clamp(s.Tasks.Sum), avg(s.Process), ns(s.Process.Max),
 		avg(s.Wait), ns(s.Wait.Max), mean(s.TotalKeys.Sum), clamp(s.TotalKeys.Max), mean(s.ProcessedKeys.Sum), clamp(s.ProcessedKeys.Max),
 		mean(s.Memory.Sum), clamp(s.Memory.Max), float64(s.Affected.Sum) / float64(max(s.Count, 1)), mean(s.Rows.Sum), clamp(s.Rows.Max),
-		Truth(s.Prepared), in(s.First), in(s.Last), s.Sample, TextOrNull(src.Viewer().Plan(s.Plan))}
+		Truth(s.Prepared), in(s.First), in(s.Last), s.Sample, TextOrNull(src.Viewer().Plan(s.Plan)), ns(lockTime(&s.Waits)),
+		clamp(s.FullScans), clamp(s.Rows.Sum), clamp(s.Examined.Sum), clamp(s.Affected.Sum), clamp(s.Sorted.Sum)}
 }
 
 func slowQueries(src Source) ([]Row, error) {

@@ -14,13 +14,14 @@ import (
 // Name is the name of the database.
 const Name = "information_schema"
 
-// caseless is the collation of all strings here: utf8mb4_general_ci.
+// caseless is the collation of all strings here: utf8mb4_general_ci. It yields to those of other columns; see bind.asSystemText.
 const caseless = -45
 
 // Tables makes the definitions, for catalog.Options.Virtual.
 func Tables() []*schema.Table {
 	out := slices.Concat(
-		define(Name, definitions+absentDefinitions+materializedViewDefinition+historyDefinitions+spatialDefinitions),
+		define(Name, definitions+absentDefinitions+materializedViewDefinition+historyDefinitions+
+			roleDefinitions+viewUsageDefinitions+extensionDefinitions+spatialDefinitions),
 		define(SystemName, systemDefinitions),
 		performanceDefinitions(), sysViews())
 	for i, t := range out {
@@ -102,6 +103,8 @@ func columnType(kind string) *tipb.FieldType {
 		ft := number(column.TypeDatetime, 26, 0)
 		ft.Decimal = 6
 		return ft
+	case "h":
+		return number(column.TypeDuration, 10, 0)
 	case "f":
 		ft := number(column.TypeDouble, 22, 0)
 		ft.Decimal = column.UnspecifiedLength

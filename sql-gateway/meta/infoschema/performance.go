@@ -3,6 +3,7 @@ package infoschema
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -35,6 +36,8 @@ type Performance interface {
 type performanceTable struct {
 	name    string
 	columns string // in the format of definitions
+	// zeros names further columns, which are counters of what Scree does not measure. They follow the others, and read 0.
+	zeros string
 	// rows produces this gateway's rows. It is nil if Scree has nothing that the table describes.
 	rows func(context.Context, *request) error
 	// gathered is set if each gateway has its own rows.
@@ -62,7 +65,11 @@ func init() {
 // performanceDefinitions returns the definitions of the tables.
 func performanceDefinitions() (tables []*schema.Table) {
 	for _, p := range performanceTables {
-		tables = append(tables, virtualTable(PerformanceName, p.name, p.columns))
+		t := virtualTable(PerformanceName, p.name, p.columns)
+		for _, name := range strings.Fields(p.zeros) {
+			addColumns(t, name+" u")
+		}
+		tables = append(tables, t)
 	}
 	return tables
 }
@@ -136,6 +143,7 @@ func performanceRows(ctx context.Context, t *schema.Table, src *scope) ([]Row, e
 		}
 		r.rows = append(r.rows, others...)
 	}
+	p.complete(t, r.rows)
 	if p.keys > 0 {
 		return mergeRows(t, r.rows, p.keys), nil
 	}
@@ -143,6 +151,24 @@ func performanceRows(ctx context.Context, t *schema.Table, src *scope) ([]Row, e
 		return r.rows, nil
 	}
 	return ownRows(ctx, src.Source, r.rows, t.Column(p.owner).Offset)
+}
+
+// complete extends rows to all columns of t, and fills those that a producer or a gateway of an earlier release has omitted.
+func (p *performanceTable) complete(t *schema.Table, rows []Row) {
+	firstZero := len(t.Columns) - len(strings.Fields(p.zeros))
+	for i, row := range rows {
+		row = append(row, make(Row, len(t.Columns)-len(row))...)
+		for k, c := range t.Columns {
+			switch {
+			case row[k] != nil:
+			case strings.HasPrefix(c.Name, "QUANTILE_"): // a quantile is an upper bound
+				row[k] = row[t.Column("MAX_TIMER_WAIT").Offset]
+			case k >= firstZero || strings.HasPrefix(c.Name, "MAX_"):
+				row[k] = uint64(0)
+			}
+		}
+		rows[i] = row
+	}
 }
 
 // ownRows returns the rows whose column owner has the ID of a connection that the reader sees in the process list.

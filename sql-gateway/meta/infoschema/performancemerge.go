@@ -67,7 +67,7 @@ func mergeRow(t *schema.Table, into, row Row, keys int) {
 			replace = slower
 		case "MIN": // 0 means that there was no event
 			replace = unsigned(b) != 0 && (unsigned(a) == 0 || unsigned(b) < unsigned(a))
-		case "MAX":
+		case "MAX", "QUANTILE": // the greatest quantile of the parts is an upper bound for that of the whole
 			replace = unsigned(b) > unsigned(a)
 		case "FIRST", "LAST":
 			x, _ := a.(time.Time)
@@ -93,10 +93,11 @@ func unsigned(v any) uint64 {
 	return n
 }
 
+const picosecondsPerNanosecond = 1000
+
 // picoseconds converts a duration to the unit of performance_schema. It saturates at 213 days.
 func picoseconds(d time.Duration) uint64 {
-	const perNanosecond = 1000
-	return min(uint64(max(d, 0)), math.MaxUint64/perNanosecond) * perNanosecond
+	return min(uint64(max(d, 0)), math.MaxUint64/picosecondsPerNanosecond) * picosecondsPerNanosecond
 }
 
 // countColumn names the counter that belongs to the timers with a suffix.

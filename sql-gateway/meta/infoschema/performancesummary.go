@@ -6,7 +6,6 @@ import (
 	"runtime/metrics"
 	"slices"
 
-	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -26,7 +25,9 @@ func summaryTables() []performanceTable {
 			SUM_SELECT_FULL_JOIN u, SUM_SELECT_FULL_RANGE_JOIN u, SUM_SELECT_RANGE u, SUM_SELECT_RANGE_CHECK u, SUM_SELECT_SCAN u,
 			SUM_SORT_MERGE_PASSES u, SUM_SORT_RANGE u, SUM_SORT_ROWS u, SUM_SORT_SCAN u, SUM_NO_INDEX_USED u,
 			SUM_NO_GOOD_INDEX_USED u, MAX_CONTROLLED_MEMORY u, FIRST_SEEN m, LAST_SEEN m, QUANTILE_95 u, QUANTILE_99 u,
-			QUANTILE_999 u, QUERY_SAMPLE_TEXT t, QUERY_SAMPLE_SEEN m, QUERY_SAMPLE_TIMER_WAIT u, ` + columnsByState("SUM_%s_TIME u"),
+			QUANTILE_999 u, QUERY_SAMPLE_TEXT t, QUERY_SAMPLE_SEEN m, QUERY_SAMPLE_TIMER_WAIT u, ` + columnsByState("SUM_%s_TIME u") +
+			", MAX_TOTAL_MEMORY u",
+		zeros: "SUM_CPU_TIME COUNT_SECONDARY",
 	}, {
 		name: "table_io_waits_summary_by_index_usage", rows: indexUsage, gathered: true, keys: 4, ofTables: true, reset: resetCounts,
 		columns: object + "INDEX_NAME s, " + operations,
@@ -71,7 +72,8 @@ func digests(_ context.Context, r *request) error {
 			"SUM_SORT_ROWS":         s.Sorted.Sum,
 			"MAX_CONTROLLED_MEMORY": s.Memory.Max, "FIRST_SEEN": s.First.In(zone), "LAST_SEEN": s.Last.In(zone),
 			"QUERY_SAMPLE_TEXT": s.Sample, "QUERY_SAMPLE_SEEN": s.Sampled.In(zone), "QUERY_SAMPLE_TIMER_WAIT": picoseconds(s.Latency.Max),
-			"SUM_LOCK_TIME": picoseconds(s.Waits[waits.RowLock] + s.Waits[waits.MetadataLock]),
+			"SUM_LOCK_TIME": picoseconds(lockTime(&s.Waits)), "MAX_TOTAL_MEMORY": s.Memory.Max,
+			"QUANTILE_95": picoseconds(s.P95), "QUANTILE_99": picoseconds(s.P99), "QUANTILE_999": picoseconds(s.P999),
 		}.setTimers("WAIT", s.Count, s.Latency).setWaits(&s.Waits))
 	}
 	return nil
@@ -181,5 +183,6 @@ func consumers(_ context.Context, r *request) error {
 	}
 	summarizes := slices.Contains(r.Variables(true), [2]string{"tidb_enable_stmt_summary", "ON"})
 	r.add(cells{"NAME": "statements_digest", "ENABLED": YesNo(summarizes)})
+	r.add(cells{"NAME": "events_statements_cpu", "ENABLED": "NO"})
 	return nil
 }

@@ -30,7 +30,7 @@ func triggers(src *scope) []Row {
 			rows = append(rows, Row{
 				catalogName, t.DB, tr.Name, tr.Event, catalogName, t.DB, t.Name, order[kind], nil, tr.Body, "ROW", tr.Timing,
 				nil, nil, "OLD", "NEW",
-				time.UnixMicro(tr.Created), tr.SQLMode, tr.Definer, tr.Charset, tr.Collate, tr.DBCollate,
+				time.UnixMicro(tr.Created), sysvar.PortableSQLMode(tr.SQLMode), tr.Definer, tr.Charset, tr.Collate, tr.DBCollate,
 			})
 		}
 	})
@@ -43,16 +43,20 @@ func (s *scope) eachRoutine(f func(r *schema.Routine, shown bool)) {
 	access := s.Access()
 	for _, db := range s.databases() {
 		for _, r := range s.Schema().Routines(db.Name) {
-			if r.Schedule != nil {
-				continue
-			}
-			definer := access.Account != nil && r.Definer == (account.Name{User: access.Account.User, Host: access.Account.Host}).Plain()
-			const anyPrivilege = account.Execute | account.AlterRoutine | account.CreateRoutine | account.Select
-			if definer || access.Routine(r.Kind, r.DB, r.Name)&anyPrivilege != 0 {
-				f(r, definer || access.Has(account.Select))
+			if r.Schedule == nil && seesRoutine(access, r) {
+				f(r, isDefiner(access, r) || access.Has(account.Select))
 			}
 		}
 	}
+}
+
+func seesRoutine(access *account.Access, r *schema.Routine) bool {
+	const anyPrivilege = account.Execute | account.AlterRoutine | account.CreateRoutine | account.Select
+	return isDefiner(access, r) || access.Routine(r.Kind, r.DB, r.Name)&anyPrivilege != 0
+}
+
+func isDefiner(access *account.Access, r *schema.Routine) bool {
+	return access.Account != nil && r.Definer == access.Account.Plain()
 }
 
 func routines(src *scope) []Row {
@@ -70,7 +74,8 @@ func routines(src *scope) []Row {
 		row = append(row, of...)
 		rows = append(rows, append(row, routineBody(r), body, nil, r.Language(), "SQL",
 			YesNo(r.Deterministic), r.Access, nil, r.Security,
-			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), r.SQLMode, r.Comment, r.Definer, r.Charset, r.Collate, r.DBCollate))
+			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), sysvar.PortableSQLMode(r.SQLMode), r.Comment, r.Definer,
+			r.Charset, r.Collate, r.DBCollate))
 	})
 	return rows
 }
@@ -128,7 +133,7 @@ func events(src *scope) []Row {
 		}
 		rows = append(rows, Row{
 			catalogName, r.DB, r.Name, r.Definer, s.TimeZone, "SQL", r.Body, kind,
-			timeOrNull(s.At, zone), TextOrNull(s.Every), TextOrNull(s.Unit), r.SQLMode,
+			timeOrNull(s.At, zone), TextOrNull(s.Every), TextOrNull(s.Unit), sysvar.PortableSQLMode(r.SQLMode),
 			timeOrNull(s.Starts, zone), timeOrNull(s.Ends, zone), src.Compatibility().EventStatus(s.Status), completion,
 			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), nil, r.Comment, int64(0),
 			r.Charset, r.Collate, r.DBCollate,

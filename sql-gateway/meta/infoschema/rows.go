@@ -31,6 +31,11 @@ type Source interface {
 	Schema() *schema.Snapshot
 	// Access returns the privileges of the querying user.
 	Access() *account.Access
+	// Columns returns the columns that have a name. Those of a view have the current types of its query. For an invalid view, it
+	// warns and returns none.
+	Columns(t *schema.Table) []*schema.Column
+	// MandatoryRoles returns the roles that every account has.
+	MandatoryRoles() []account.Name
 	Catalog() Catalog
 	Client() *kvclient.Client
 	// LoadHistograms returns the complete values of statistics that are evicted. If that fails, it warns and returns nil.
@@ -159,6 +164,13 @@ var schemaProducers = map[string]func(*scope) []Row{
 	"REFERENTIAL_CONSTRAINTS": referentialConstraints,
 	"ST_GEOMETRY_COLUMNS":     geometryColumns,
 	"CHECK_CONSTRAINTS":       checkConstraints,
+
+	"VIEW_TABLE_USAGE":             viewTableUsage,
+	"VIEW_ROUTINE_USAGE":           viewRoutineUsage,
+	"SCHEMATA_EXTENSIONS":          schemaExtensions,
+	"TABLES_EXTENSIONS":            tableExtensions,
+	"COLUMNS_EXTENSIONS":           columnExtensions,
+	"TABLE_CONSTRAINTS_EXTENSIONS": constraintExtensions,
 }
 
 // producers make the rows of tables about the server.
@@ -177,6 +189,14 @@ var producers = map[string]func(Source) []Row{
 	"GLOBAL_VARIABLES":                      func(src Source) []Row { return variables(src.Variables(true)) },
 	"SESSION_STATUS":                        func(src Source) []Row { return variables(src.Status(false)) },
 	"GLOBAL_STATUS":                         func(src Source) []Row { return variables(src.Status(true)) },
+
+	"ENABLED_ROLES":                     enabledRoles,
+	"APPLICABLE_ROLES":                  func(src Source) []Row { return applicableRoles(src, false) },
+	"ADMINISTRABLE_ROLE_AUTHORIZATIONS": func(src Source) []Row { return applicableRoles(src, true) },
+	"ROLE_TABLE_GRANTS":                 roleTableGrants,
+	"ROLE_COLUMN_GRANTS":                roleColumnGrants,
+	"ROLE_ROUTINE_GRANTS":               roleRoutineGrants,
+	"USER_ATTRIBUTES":                   userAttributes,
 }
 
 // Batch puts rows into columns of the given types.
@@ -308,7 +328,7 @@ func AverageWidth(ft *tipb.FieldType) uint64 {
 func columns(src *scope) []Row {
 	var rows []Row
 	src.eachTable(true, func(t *schema.Table) {
-		for _, c := range t.Named() {
+		for _, c := range src.Columns(t) {
 			if p, ok := PrivilegesOn(src.Access(), t, c); ok {
 				rows = append(rows, columnRow(t, c, p, src.Compatibility()))
 			}

@@ -33,6 +33,21 @@ type scope struct {
 	filter schema.NameFilter // nil: all
 }
 
+// namedBy returns s for a table in which only two columns name a row's database and table. The other columns that scopes know name
+// other objects there.
+func (s *scope) namedBy(db, table string) *scope {
+	if s.filter == nil {
+		return s
+	}
+	return &scope{s.Source, func(names map[string][]string, keep []bool) {
+		own := map[string][]string{db: names[schemaColumns[0]]}
+		if tables, ok := names[tableColumns[0]]; ok {
+			own[table] = tables
+		}
+		s.filter(own, keep)
+	}}
+}
+
 // prune removes the elements of list that filter excludes. table is nil if the elements do not belong to tables.
 func prune[T any](filter schema.NameFilter, list []T, db, table func(T) string) []T {
 	if filter == nil || len(list) == 0 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -49,6 +50,11 @@ func (v cells) setWaits(times *waits.Times) cells {
 		v["SUM_"+strings.ToUpper(s.Identifier())+"_TIME"] = picoseconds(times[s])
 	}
 	return v
+}
+
+// lockTime returns the time spent waiting for locks of any kind.
+func lockTime(times *waits.Times) time.Duration {
+	return times[waits.RowLock] + times[waits.MetadataLock]
 }
 
 func idOrNull(id uint64) any {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -96,6 +97,12 @@ func CheckNameOr(name string, wrong uint16) error {
 	}
 	return checkNameLength(name)
 }
+
+// IsValidColumnName reports whether a column of a table may have a name.
+func IsValidColumnName(name string) bool { return CheckNameOr(name, mysql.ErrWrongColumnName) == nil }
+
+// ExpressionName returns MySQL's name for the nth column of a view, if the text of its expression is not a valid name.
+func ExpressionName(n int) string { return "Name_exp_" + strconv.Itoa(n) }
 
 func checkNameLength(name string) error {
 	if len([]rune(name)) > maxNameLength {

@@ -17,35 +17,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// ParseSQLMode parses sql_mode, given as text or as the bit mask that old clients set.
-func ParseSQLMode(val string) (string, mysql.SQLMode, error) {
-	if n, err := strconv.ParseUint(val, 10, 64); err == nil {
-		val = modeText(mysql.SQLMode(n))
-	}
-	val = mysql.FormatSQLModeStr(val)
-	mode, err := mysql.GetSQLMode(val)
-	if err != nil {
-		return "", 0, WrongValue("sql_mode", val)
-	}
-	return val, mode, nil
-}
-
-func modeText(mode mysql.SQLMode) string {
-	var names []string
-	for name, bit := range mysql.Str2SQLMode {
-		if bit != 0 && mode&bit == bit && bit&(bit-1) == 0 {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return strings.Join(names, ",")
-}
-
-func checkSQLMode(_, val string) (string, error) {
-	text, _, err := ParseSQLMode(val)
-	return text, err
-}
-
 func checkCharset(name, val string) (string, error) {
 	set := charset.Find(val)
 	switch {

@@ -35,6 +35,10 @@ type Summary struct {
 	Sample           string    // the text of the slowest
 	Sampled          time.Time // the start of the slowest
 	Plan             string    // of the slowest, as far as it was slower than planAfter
+
+	// P95, P99 and P999 are upper bounds for the quantiles of the latency. Only the copies of a list have them.
+	P95, P99, P999 time.Duration
+	latencies      histogram
 }
 
 // Spread is a sum of times and their bounds.
@@ -125,6 +129,7 @@ func (k *Summary) add(st *Statement, sampleMax int) {
 	}
 	k.Warnings += uint64(st.Warnings)
 	k.Latency.add(st.Took, first)
+	k.latencies.add(st.Took)
 	k.Waits.Add(&st.Waits)
 	k.Parse.add(st.Parse, first)
 	k.Compile.add(st.Compile, first)
@@ -142,6 +147,16 @@ func (k *Summary) add(st *Statement, sampleMax int) {
 	k.Last = st.Begin
 }
 
+// withQuantiles returns a copy that has the quantiles in place of the histogram, which keeps changing.
+func (k *Summary) withQuantiles() Summary {
+	at := func(perMille uint64) time.Duration {
+		return min(k.latencies.quantile(k.Count, perMille), k.Latency.Max)
+	}
+	out := *k
+	out.P95, out.P99, out.P999, out.latencies = at(950), at(990), at(999), histogram{}
+	return out
+}
+
 // evict forgets the kinds that were not seen for longest.
 func (s *summary) evict() {
 	all := slices.SortedFunc(maps.Keys(s.kinds), func(a, b kindKey) int { return s.kinds[a].Last.Compare(s.kinds[b].Last) })
@@ -155,7 +170,7 @@ func (s *summary) list() []Summary {
 	defer s.mu.Unlock()
 	out := make([]Summary, 0, len(s.kinds))
 	for _, k := range s.kinds {
-		out = append(out, *k)
+		out = append(out, k.withQuantiles())
 	}
 	slices.SortFunc(out, func(a, b Summary) int {
 		return cmp.Or(cmp.Compare(b.Latency.Sum, a.Latency.Sum), cmp.Compare(a.Digest.Hash, b.Digest.Hash))
