@@ -208,7 +208,7 @@ func createView(_ context.Context, q *request, t *Result) error {
 	if v.View == nil {
 		return sqlerr.New(mysql.ErrWrongObject, v.DB, v.Name, "VIEW")
 	}
-	t.Add(v.Name, catalog.CreateViewText(v, q.DB()), v.View.Charset, v.View.Collate)
+	t.Add(v.Name, catalog.CreateViewText(v, q.DB(), bind.NeedsQualifier), v.View.Charset, v.View.Collate)
 	return nil
 }
 
@@ -222,7 +222,7 @@ func createMaterializedView(_ context.Context, q *request, t *Result) error {
 	if !v.IsMaterialized() {
 		return sqlerr.New(mysql.ErrWrongObject, v.DB, v.Name, "MATERIALIZED VIEW")
 	}
-	text, settings := catalog.CreateMaterializedViewText(v, q.DB()), v.View.Materialized
+	text, settings := catalog.CreateMaterializedViewText(v, q.DB(), bind.NeedsQualifier), v.View.Materialized
 	t.Add(v.Name, text, v.View.Charset, v.View.Collate, settings.Get("sql_mode"), settings.Get("time_zone"))
 	return nil
 }

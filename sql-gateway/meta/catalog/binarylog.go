@@ -207,7 +207,7 @@ func (r *replay) createView(s *schema.Snapshot, v *schema.Table, replaced []*sch
 	for i, c := range v.Columns {
 		c.Name = schema.ReplicaViewColumn(c.Name, i+1)
 	}
-	text := strings.Replace(CreateViewText(v, v.DB), "CREATE ", "CREATE "+optional("OR REPLACE", orReplace), 1)
+	text := strings.Replace(CreateViewText(v, v.DB, nil), "CREATE ", "CREATE "+optional("OR REPLACE", orReplace), 1)
 	r.add(v.DB, text).Collation = def.Collate
 }
 

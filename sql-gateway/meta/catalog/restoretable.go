@@ -205,7 +205,7 @@ func (c *Catalog) RestoreView(ctx context.Context, old *schema.Table, as schema.
 		if v.ID, err = e.newID(); err != nil {
 			return err
 		}
-		e.logStatement(d.Name, CreateViewText(v, ""))
+		e.logStatement(d.Name, CreateViewText(v, "", nil))
 		e.replay().createView(e.next, v, nil, false)
 		return e.addValidated(v)
 	})

@@ -53,11 +53,11 @@ func (c *Catalog) CreateView(ctx context.Context, stmt *ast.CreateViewStmt, colu
 }
 
 // CreateViewText prints a view as SHOW CREATE VIEW does for a session whose database is db. Names in this database do not say it, so
-// that a dump makes the same view in a copy of the database.
-func CreateViewText(v *schema.Table, db string) string {
-	name, text := sqlquote.Identifier(v.DB)+"."+sqlquote.Identifier(v.Name), dialect.ShowQuery(v.View.Select)
+// that a dump makes the same view in a copy of the database. Stored functions keep it if needsQualifier says so, or is nil.
+func CreateViewText(v *schema.Table, db string, needsQualifier func(function string) bool) string {
+	name, text := sqlquote.Identifier(v.DB)+"."+sqlquote.Identifier(v.Name), withValidAliases(dialect.ShowQuery(v.View.Select))
 	if strings.EqualFold(v.DB, db) {
-		name, text = sqlquote.Identifier(v.Name), withoutDatabase(text, v.DB)
+		name, text = sqlquote.Identifier(v.Name), withoutDatabase(text, v.DB, needsQualifier)
 	}
 	at := strings.LastIndexByte(v.View.Definer, '@')
 	cols := make([]string, len(v.Columns))
@@ -74,7 +74,7 @@ func CreateViewText(v *schema.Table, db string) string {
 }
 
 // withoutDatabase leaves db out of a stored SELECT, or returns it as it is where other names would then hide the tables of db.
-func withoutDatabase(text, db string) string {
+func withoutDatabase(text, db string, needsQualifier func(string) bool) string {
 	stmt, err := dialect.ParseStored(text)
 	if err != nil {
 		return text
@@ -86,6 +86,11 @@ func withoutDatabase(text, db string) string {
 			return text
 		}
 		c.Schema = ast.CIStr{}
+	}
+	for _, call := range names.calls {
+		if needsQualifier != nil && !needsQualifier(call.FnName.L) {
+			call.Schema = ast.CIStr{}
+		}
 	}
 	full, err := dialect.PrintQuery(stmt, "")
 	if err != nil {
@@ -134,9 +139,9 @@ func (q *qualified) visit(n ast.Node) {
 }
 
 // CreateMaterializedViewText is CreateViewText for SHOW CREATE MATERIALIZED VIEW.
-func CreateMaterializedViewText(v *schema.Table, db string) string {
+func CreateMaterializedViewText(v *schema.Table, db string, needsQualifier func(function string) bool) string {
 	security := "SQL SECURITY " + v.View.SecurityType()
-	text := strings.Replace(CreateViewText(v, db), "ALGORITHM="+v.View.AlgorithmName()+" ", "", 1)
+	text := strings.Replace(CreateViewText(v, db, needsQualifier), "ALGORITHM="+v.View.AlgorithmName()+" ", "", 1)
 	return strings.Replace(text, security+" VIEW ", security+" MATERIALIZED VIEW ", 1)
 }
 

@@ -31,6 +31,17 @@ func (c *clause) callOrAggregate(n ast.ExprNode) (*scalar.Expr, error) {
 	return c.funcCall(n.(*ast.FuncCallExpr))
 }
 
+// specialFunctions are the names that funcCall does not leave to package scalar.
+var specialFunctions = []string{
+	ast.DateAdd, ast.AddDate, ast.DateSub, ast.SubDate, ast.Extract, ast.TimestampDiff, ast.TimestampAdd, ast.DateLiteral,
+	ast.TimeLiteral, ast.TimestampLiteral, ast.Trim, ast.CharFunc, ast.AnyValue, ast.Grouping, vecDistance, ast.GetFormat,
+}
+
+// NeedsQualifier reports whether a built-in function hides a stored one of this name, which is in lower case.
+func NeedsQualifier(name string) bool {
+	return scalar.IsBuiltinName(name) || slices.Contains(specialFunctions, name) || strings.HasPrefix(name, schema.BuiltinPrefix)
+}
+
 func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 	name := n.FnName.L
 	if n.Schema.L != "" {

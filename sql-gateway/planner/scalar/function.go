@@ -77,6 +77,11 @@ func IsBuiltin(name string, n int) bool {
 	return ok && !isSpatialFunction(name) || isInfo && n == 0 || isCall || slices.Contains(clockFunctions, name)
 }
 
+// IsBuiltinName reports whether some call of name is that of a built-in function, here or in MySQL.
+func IsBuiltinName(name string) bool {
+	return IsBuiltin(name, 0) || isSpatialFunction(name) || isMissing(name)
+}
+
 // clockFunctions are the remaining functions that Builder.Session builds.
 var clockFunctions = []string{
 	ast.Now, ast.CurrentTimestamp, ast.LocalTime, ast.LocalTimestamp, ast.Sysdate, ast.Curdate, ast.CurrentDate, ast.Curtime,
