@@ -1,5 +1,6 @@
-// Package copies checks that replication in both directions, scree import and backups copy databases exactly. Each seed generates
-// tables, values, DML and DDL. The test drives a scree binary, and compares both sides value by value without any of Scree's code.
+// Package copies checks that replication in both directions, scree import, backups and dumps copy databases exactly. Each seed
+// generates tables, values, DML and DDL. The test drives a scree binary, and compares both sides value by value without any of
+// Scree's code.
 //
 // MariaDB is started if it is installed. A MySQL server is used if SCREE_TEST_MYSQL is set to its address. It needs a binary log,
 // gtid_mode = ON, root without a password, and no other users.
@@ -51,6 +52,8 @@ func TestCopies(t *testing.T) {
 		dir := t.TempDir()
 		cluster := startScree(t, clusterZone, "--secure-file-priv", dir)
 		forEachSeed(t, "backup", func(t *testing.T, seed uint64) { testBackup(t, seed, cluster, filepath.Join(dir, fmt.Sprint(seed))) })
+		forEachSeed(t, "dump", func(t *testing.T, seed uint64) { testDump(t, seed, cluster, cluster) })
+		t.Run("dump scripts", func(t *testing.T) { testDumpScripts(t, cluster, cluster) })
 	})
 }
 
@@ -68,6 +71,10 @@ func testWith(t *testing.T, other *server) {
 	forEachSeed(t, "replica", func(t *testing.T, seed uint64) { testReplication(t, seed, other, cluster) })
 	forEachSeed(t, "import", func(t *testing.T, seed uint64) { testImport(t, seed, other, cluster) })
 	forEachSeed(t, "source", func(t *testing.T, seed uint64) { testReplication(t, seed, cluster, other) })
+	if other.kind == mySQL {
+		forEachSeed(t, "dump", func(t *testing.T, seed uint64) { testDump(t, seed, cluster, other) })
+		t.Run("dump scripts", func(t *testing.T) { testDumpScripts(t, cluster, other) })
+	}
 }
 
 func testReplication(t *testing.T, seed uint64, source, replica *server) {

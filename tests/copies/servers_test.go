@@ -45,6 +45,8 @@ func connect(t *testing.T, kind serverKind, addr string) *server {
 	return s
 }
 
+func (s *server) dsn() string { return "root@tcp(" + s.addr + ")/" }
+
 // startScree starts a playground in a time zone. It is killed when the test ends.
 func startScree(t *testing.T, zone string, flags ...string) *server {
 	args := []string{"playground", "--data-dir", t.TempDir(), "--port-offset", fmt.Sprint(ports.Offset(t))}

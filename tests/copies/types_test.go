@@ -66,7 +66,7 @@ func (r *random) collation() collation {
 }
 
 func (r *random) anyType() columnType {
-	if !r.mariaDB && r.oneIn(10) {
+	if !r.mariaDB && r.oneIn(10) && !r.noVectors {
 		return r.typeOf(vectors)
 	}
 	return r.typeOf(pick(r, family(r.IntN(int(families))), family(r.IntN(int(families))),

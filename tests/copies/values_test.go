@@ -16,6 +16,7 @@ type random struct {
 	typedJSON    bool // JSON documents may contain decimals, dates and times
 	binaryJSON   bool // and binary strings
 	zonedColumns bool // generated columns may depend on the time zone
+	noVectors    bool // the copy may be MySQL 8.4
 }
 
 func pick[T any](r *random, from ...T) T { return from[r.IntN(len(from))] }

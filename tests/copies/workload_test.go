@@ -27,7 +27,9 @@ type workload struct {
 	tables   []*table
 	// dateMode is part of every sql_mode. If it changed, MySQL would reset invalid dates whenever ALTER TABLE copies a table.
 	dateMode string
-	names    int // the number of names generated
+	// leastKeyChecks is 1 to keep foreign_key_checks on. Without it, the two sides of a key may get different character sets.
+	leastKeyChecks int
+	names          int // the number of names generated
 
 	script             strings.Builder // all statements; the rejected ones are comments
 	accepted, rejected int
@@ -86,7 +88,7 @@ func (w *workload) changeSession() {
 		zones = append(zones, "Europe/Berlin")
 	}
 	w.must(fmt.Sprintf("SET time_zone = '%s', timestamp = %d.%06d, foreign_key_checks = %d, sql_mode = '%s%s'",
-		pick(w.random, zones...), 1_600_000_000+w.IntN(1e8), w.IntN(64)*15625, min(w.IntN(8), 1), w.dateMode,
+		pick(w.random, zones...), 1_600_000_000+w.IntN(1e8), w.IntN(64)*15625, max(min(w.IntN(8), 1), w.leastKeyChecks), w.dateMode,
 		pick(w.random, "", "", "STRICT_ALL_TABLES", "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO", "TRADITIONAL")))
 	if w.origin.kind != scree {
 		w.must("SET explicit_defaults_for_timestamp = " + pick(w.random, "ON", "ON", "OFF"))

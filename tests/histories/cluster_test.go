@@ -19,6 +19,7 @@ import (
 // cluster is the servers of a history.
 type cluster struct {
 	gateways     []*sql.DB // of the sessions, and of the auditor
+	dsn          string    // of the auditor's gateway
 	judge        *sql.DB   // nil without -judge
 	collation    string
 	rangeLocks   bool
@@ -33,6 +34,7 @@ func connectCluster(t *testing.T, servers *deployment.Cluster, seed uint64, unre
 	for session := range uint64(auditor + 1) {
 		c.gateways = append(c.gateways, c.open(t, servers.Server(seed+session).DSN()))
 	}
+	c.dsn = servers.Server(seed + auditor).DSN()
 	if *judgeDSN != "" {
 		c.judge = c.open(t, *judgeDSN)
 	}

@@ -5,6 +5,7 @@
 // is the MySQL server of -judge. Without that flag it is a second database of the same cluster, with one gateway, plain views and
 // no optimizations. Some checks need no reference: CHECK TABLE passes, no foreign key has orphans, a failed statement changes
 // nothing, changed rows are locked, and every statement ends. A history stops at its first difference, which is then shrunk.
+// At the end, a dump of the database is loaded into the cluster and into the judge.
 //
 // Features are rows of the tables in types_test.go, tables_test.go, programs_test.go, views_test.go, alter_test.go,
 // expressions_test.go, changes_test.go and queries_test.go. rules_test.go names the statements that have no single right result.
@@ -74,6 +75,9 @@ func runHistory(t *testing.T, c *cluster, seed uint64, excluded *regexp.Regexp, 
 	g := newGenerator(seed, c.rangeLocks, excluded, r.run)
 	g.generate(*steps)
 	sum.add(g, r)
+	if r.failure == nil {
+		t.Run("dump", func(t *testing.T) { testDump(t, c, r.subject, append(g.allTables(), g.views...)) })
+	}
 	require.NoError(t, r.close())
 	if r.failure == nil {
 		return
