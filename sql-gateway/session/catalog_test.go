@@ -70,14 +70,14 @@ func TestOptionalRevoke(t *testing.T) {
 	defer admin.Close()
 	do(t, admin, "create user has_it, lacks_it", "create role revoked_role", "create table t (a int)",
 		"grant select, insert on t to has_it", "grant revoked_role to has_it")
-	requireCode(t, mysql.ErrNonexistingGrant, tryExec(t, admin, "revoke if exists select on t from has_it, nobody"))
+	requireCode(t, mysql.ErrNonexistingGrant, tryExec(t, admin, "revoke if exists select on t from has_it, missing"))
 	requireCode(t, mysql.ErrNonexistingTableGrant, tryExec(t, admin, "revoke select on t from has_it, lacks_it ignore unknown user"))
 	requireCode(t, mysql.ErrSpecificAccessDenied,
 		tryExec(t, mustLogin(t, serverOf(t), "lacks_it", "", ""), "revoke if exists revoked_role from has_it"))
 	for stmt, warnings := range map[string]string{
-		"revoke if exists select on t from lacks_it, has_it, nobody ignore unknown user": "2",
-		"revoke if exists no_role, revoked_role from has_it":                             "1",
-		"revoke revoked_role from nobody ignore unknown user":                            "1",
+		"revoke if exists select on t from lacks_it, has_it, missing ignore unknown user": "2",
+		"revoke if exists no_role, revoked_role from has_it":                              "1",
+		"revoke revoked_role from missing ignore unknown user":                            "1",
 	} {
 		do(t, admin, stmt)
 		require.Equal(t, warnings, queryString(t, admin, "show count(*) warnings"), stmt)

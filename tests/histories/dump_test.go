@@ -23,7 +23,8 @@ var catalogQueries = []string{
 		FROM information_schema.statistics WHERE table_schema = DATABASE()`,
 	`SELECT table_name, constraint_name, column_name, referenced_table_name, referenced_column_name
 		FROM information_schema.key_column_usage WHERE table_schema = DATABASE() AND referenced_table_name IS NOT NULL`,
-	"SELECT constraint_name, update_rule, delete_rule FROM information_schema.referential_constraints WHERE constraint_schema = DATABASE()",
+	`SELECT constraint_name, update_rule, delete_rule
+		FROM information_schema.referential_constraints WHERE constraint_schema = DATABASE()`,
 	`SELECT table_name, partition_name, partition_method, partition_description
 		FROM information_schema.partitions WHERE table_schema = DATABASE() AND partition_name IS NOT NULL`,
 	"SELECT table_name, check_option, security_type FROM information_schema.views WHERE table_schema = DATABASE()",

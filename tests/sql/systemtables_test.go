@@ -2,6 +2,7 @@ package sql
 
 import (
 	"database/sql"
+	"math"
 	"os"
 	"path"
 	"slices"
@@ -33,16 +34,16 @@ var showObjects = []string{
 	"CREATE EVENT e ON SCHEDULE EVERY 1 DAY DISABLE DO SELECT 1",
 }
 
-// exemptions has the reasons for which Scree lacks tables, each with a database and patterns of names. A table that exists must have
-// all of its columns, unless a pattern such as "table/column" exempts one.
+// exemptions has the reasons for which Scree lacks tables, each with a database and patterns of names. A table that exists must
+// have all of its columns, unless a pattern such as "table/column" exempts one.
 var exemptions = map[string]string{
-	"they describe InnoDB's files, buffers and dictionary": "information_schema innodb_buffer_* innodb_cached_indexes innodb_columns " +
+	"they describe the internals of InnoDB": "information_schema innodb_buffer_* innodb_cached_indexes innodb_columns " +
 		"innodb_datafiles innodb_fields innodb_foreign* innodb_ft_* innodb_indexes innodb_session_temp_tablespaces innodb_tables " +
 		"innodb_tablespaces_brief innodb_tablestats innodb_temp_table_info innodb_virtual",
 	"there is no catalog of reference systems": "information_schema st_spatial_reference_systems st_units_of_measure",
-	"users may have created tables of these names, as a dump of all databases does": "mysql component engine_cost *_log gtid_executed " +
+	"a dump of all databases may have created tables of these names": "mysql component engine_cost *_log gtid_executed " +
 		"help_* innodb_*_stats ndb_binlog_index password_history plugin proxies_priv replication_* server* slave_* time_zone*",
-	"stages, transactions and errors are not instrumented": "performance_schema events_stages_* events_transactions_* events_errors_*",
+	"stages, transactions and errors are not recorded": "performance_schema events_stages_* events_transactions_* events_errors_*",
 	"statements are summarized by digest alone; the history is in information_schema": "performance_schema " +
 		"events_statements_hist* events_statements_summary_by_*_by_event_name events_statements_summary_by_program " +
 		"events_statements_summary_global_by_event_name prepared_statements_instances",
@@ -51,11 +52,11 @@ var exemptions = map[string]string{
 	"they describe the internals of MySQL's process": "performance_schema cond_instances mutex_instances rwlock_instances socket_* " +
 		"file_instances table_handles innodb_redo_log_files log_status binary_log_transaction_compression_stats performance_timers",
 	"the instruments cannot be configured": "performance_schema setup_actors setup_meters setup_metrics setup_objects setup_threads",
-	"there are no keyrings, loadable functions, option files or error log table": "performance_schema keyring_* user_defined_functions " +
+	"there are no keyrings, loadable functions or option files": "performance_schema keyring_* user_defined_functions " +
 		"persisted_variables variables_info tls_channel_status error_log",
 	"channels have no delay, coordinator or failover; SHOW REPLICA STATUS has their filters": "performance_schema " +
 		"replication_applier_configuration replication_applier_*filters replication_applier_status_by_coordinator replication_async*",
-	"they need tables of performance_schema that Scree lacks, or counters that it does not keep": "sys *host_summary* *user_summary* " +
+	"they need summaries that Scree does not keep": "sys *host_summary* *user_summary* " +
 		"*innodb_buffer_* *io_by_* *io_global_* *latest_file_io *memory_* metrics ps_* x$ps_* *wait_classes_* *waits_by_* " +
 		"*waits_global_* session_ssl_status sys_config *schema_index_statistics *_with_buffer *schema_tables_with_full_table_scans " +
 		"*statements_with_runtimes_* *statements_with_sorting *statements_with_temp_tables",
@@ -70,7 +71,9 @@ func TestSystemColumns(t *testing.T) {
 		require.NoError(t, os.WriteFile(recordedColumns, []byte(strings.Join(systemColumns(t, server(t)), "\n")+"\n"), 0o644))
 		return
 	}
-	cluster := testcluster.Start(t, testcluster.Options{Mode: compat.MySQL, Changes: changestest.New([16]byte{1}, new(binlog.Writer))})
+	log := changestest.New([16]byte{1}, new(binlog.Writer))
+	log.Resolve(math.MaxUint64) // SHOW BINARY LOG STATUS waits for the log
+	cluster := testcluster.Start(t, testcluster.Options{Mode: compat.MySQL, Changes: log})
 	ours := map[string][]string{}
 	for _, line := range systemColumns(t, cluster.DB) {
 		fields := strings.Split(strings.ToLower(line), "\t")

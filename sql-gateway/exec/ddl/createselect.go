@@ -85,8 +85,8 @@ func (s *Statement) queryColumns(query ast.ResultSetNode) ([]*schema.Column, err
 	return out, checkDistinct(out)
 }
 
-// recollateSystemText gives the copy of a system table's text column the default collation, with MySQL compatibility. The copy is an
-// ordinary column, so the system table's collation would conflict with that of the other tables.
+// recollateSystemText gives the copy of a system table's text column the default collation, with MySQL compatibility. The copy is
+// an ordinary column, so the system table's collation would conflict with that of the other tables.
 func (s *Statement) recollateSystemText(f logical.Field, ft *tipb.FieldType) error {
 	if f.Origin == nil || !f.Origin.Virtual || !schema.HasCollation(ft) || s.Vars.Compatibility() != compat.MySQL {
 		return nil

@@ -77,7 +77,8 @@ const zeroTime = uint64(0)
 
 // emptyChannelColumns are about options that channels lack, and about the relay log, which they do not have.
 var emptyChannelColumns = strings.Fields(`NETWORK_INTERFACE NETWORK_NAMESPACE SSL_CA_FILE SSL_CA_PATH SSL_CERTIFICATE SSL_CIPHER
-	SSL_KEY SSL_CRL_FILE SSL_CRL_PATH TLS_VERSION PUBLIC_KEY_PATH RECEIVED_TRANSACTION_SET LAST_QUEUED_TRANSACTION QUEUEING_TRANSACTION`)
+	SSL_KEY SSL_CRL_FILE SSL_CRL_PATH TLS_VERSION PUBLIC_KEY_PATH RECEIVED_TRANSACTION_SET LAST_QUEUED_TRANSACTION
+	QUEUEING_TRANSACTION`)
 
 func channelRows(service func(*Channel) ChannelService) func(context.Context, *request) error {
 	return func(ctx context.Context, r *request) error {

@@ -19,7 +19,8 @@ func resourceGroups(src Source) (rows []Row) {
 		if tasks := g.BackgroundText("'"); tasks != "" {
 			background = tasks
 		}
-		rows = append(rows, Row{g.Name, g.Rate(), g.PriorityName(), burstable, limit, background, g.Name, "USER", int64(1), nil, int64(0)})
+		rows = append(rows, Row{g.Name, g.Rate(), g.PriorityName(), burstable, limit, background,
+			g.Name, "USER", int64(1), nil, int64(0)})
 	}
 	return rows
 }

@@ -45,7 +45,8 @@ func enabledRoles(src Source) (rows []Row) {
 	return rows
 }
 
-// applicableRoles lists the grants of roles to the reader, and to these roles transitively. onlyAdmin selects those WITH ADMIN OPTION.
+// applicableRoles lists the grants of roles to the reader, and to these roles transitively. onlyAdmin selects those
+// WITH ADMIN OPTION.
 func applicableRoles(src Source, onlyAdmin bool) (rows []Row) {
 	own, all := src.Access().Account, src.Catalog().Accounts()
 	if own == nil {

@@ -22,9 +22,9 @@ func accountOf(alias string) string {
 
 // sessionColumns are the columns of processlist and session.
 const sessionColumns = `thd_id u, conn_id u, user s, db s, command s, state s, time i, current_statement t, current_memory i,
-	trx_state s, pid u, execution_engine s, statement_latency p, progress f, lock_latency p, cpu_latency p, rows_examined u, rows_sent u,
-	rows_affected u, tmp_tables u, tmp_disk_tables u, full_scan s, last_statement t, last_statement_latency p, last_wait s,
-	last_wait_latency p, source s, trx_latency p, trx_autocommit s, program_name l`
+	trx_state s, pid u, execution_engine s, statement_latency p, progress f, lock_latency p, cpu_latency p, rows_examined u,
+	rows_sent u, rows_affected u, tmp_tables u, tmp_disk_tables u, full_scan s, last_statement t, last_statement_latency p,
+	last_wait s, last_wait_latency p, source s, trx_latency p, trx_autocommit s, program_name l`
 
 const sessionQuery = `SELECT p.ID thd_id, p.ID conn_id, CONCAT(p.USER, '@', SUBSTRING_INDEX(p.HOST, ':', 1)) user,
 		p.DB db, p.COMMAND command,

@@ -458,8 +458,8 @@ func TestAccountStatementsAreLoggedWithHashes(t *testing.T) {
 		"GRANT BACKUP_ADMIN, RESTORE_ADMIN ON *.* TO joe WITH GRANT OPTION",
 		"GRANT reader TO joe WITH ADMIN OPTION", "SET DEFAULT ROLE reader TO joe", "REVOKE INSERT ON test.* FROM reader",
 		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe", "REVOKE IF EXISTS DELETE ON other.* FROM joe",
-		"REVOKE IF EXISTS SELECT ON test.* FROM joe, reader, nobody IGNORE UNKNOWN USER",
-		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe, nobody IGNORE UNKNOWN USER",
+		"REVOKE IF EXISTS SELECT ON test.* FROM joe, reader, missing IGNORE UNKNOWN USER",
+		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe, missing IGNORE UNKNOWN USER",
 		"RENAME USER joe TO jim", "DROP USER jim, ann@localhost")
 	r.next()
 	hash := regexp.MustCompile(`(?s)AS '\$A\$.*?[./0-9A-Za-z]{43}'`)
