@@ -44,7 +44,7 @@ var exclusions = []struct {
 	{"uses the session's state", words(`DATABASE|SCHEMA`), nil},
 	{"has a hint that only the outermost query may have", words(`SET_VAR`), nil},
 	{"uses variables", regexp.MustCompile(`@`), nil},
-	{"reads the catalog, to which contexts add", words(`information_schema|performance_schema`), nil},
+	{"reads the catalog, to which contexts add", words(`information_schema|performance_schema|own_tables`), nil},
 	{"changes data", words(`INTO|DELETE|UPDATE \w+ (SET|JOIN)`), nil},
 	{"may return any rows", words(`LIMIT`), words(`ORDER BY`)},
 	{"depends on the order of rows", words(`ANY_VALUE|JSON_ARRAYAGG|JSON_OBJECTAGG`), nil},
