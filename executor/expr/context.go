@@ -36,6 +36,8 @@ type Context struct {
 	Memory Account
 	// Session is what functions with effects act on; nil on a store.
 	Session Session
+	// Subqueries runs the subqueries of SigSubquery. It is nil on a store, and for a query that has none.
+	Subqueries Subqueries
 	// Wasm runs WebAssembly functions; nil: calling one fails.
 	Wasm *wasm.Env
 	// DisabledRules are the optimizer rules of an optimization.Set. Its fast paths are part of Flags.

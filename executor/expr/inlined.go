@@ -13,12 +13,15 @@ import (
 const (
 	// SigInlinedCall calls a stored function whose body is part of the expression. Its children are the function's name and SQL
 	// mode as constants, the arguments, and the body. Each argument is evaluated once, in the caller's context. The body is
-	// evaluated as by a query in the function's SQL mode.
+	// evaluated as by a query in the function's SQL mode, unless that has ModeStrictResult.
 	SigInlinedCall tipb.ScalarFuncSig = 1_000_051
 	// SigParameter stands for an argument in the body. Its child is a constant: the argument's position, from 0. A body has no
 	// column references, so code that collects or renumbers them need not know about calls.
 	SigParameter tipb.ScalarFuncSig = 1_000_052
 )
+
+// ModeStrictResult is a bit in the SQL mode of an inlined call. The body is then evaluated as by an UPDATE in strict mode.
+const ModeStrictResult uint64 = 1 << 62
 
 // BodyContext returns the context in which the body of a function with the given SQL mode is evaluated.
 func (c *Context) BodyContext(mode uint64) Context {
@@ -28,7 +31,16 @@ func (c *Context) BodyContext(mode uint64) Context {
 	)
 	body := *c
 	body.Flags, body.SQLMode = c.Flags&^ofWrites|ofQueries, mode
+	if mode&ModeStrictResult != 0 {
+		body.EvaluateStrictly()
+	}
 	return body
+}
+
+// EvaluateStrictly makes truncation, overflow and invalid arguments errors, as they are for an UPDATE in strict mode.
+func (c *Context) EvaluateStrictly() {
+	const lenient = dag.FlagInSelect | dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
+	c.Flags = c.Flags&^lenient | dag.FlagInUpdateOrDelete
 }
 
 // inlinedNode evaluates the body over a batch whose columns are the arguments.

@@ -283,6 +283,7 @@ var notCalled = map[tipb.ScalarFuncSig]string{
 
 	tipb.ScalarFuncSig_GetVar: "the session does the work", tipb.ScalarFuncSig_SetVar: "the session does the work",
 	tipb.ScalarFuncSig_Lock: "the session does the work", tipb.ScalarFuncSig_GetParamString: "the session does the work",
+	SigSubquery: "the query does the work",
 }
 
 // The work of each of these calls is the product of the sizes of its arguments, or more.

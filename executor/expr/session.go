@@ -19,7 +19,7 @@ type Session interface {
 }
 
 // sessionFunctions returns the functions that need Context.Session. Without it, their evaluation fails with an *UnsupportedError.
-// Their first argument is the name of the variable or function.
+// Their first argument is the name of the variable or function, or the number of the subquery.
 func sessionFunctions() functions {
 	return functions{
 		tipb.ScalarFuncSig_GetVar: {spec: "s:s", row: getVarRow, volatile: true},
@@ -27,6 +27,8 @@ func sessionFunctions() functions {
 		tipb.ScalarFuncSig_Lock:   {spec: "sx*:i", row: sessionCallRow, nulls: true, volatile: true},
 		// This signature is otherwise unused, and stands for a call of a stored function.
 		tipb.ScalarFuncSig_GetParamString: {spec: "sx*:x", row: storedCallRow, nulls: true, volatile: true},
+
+		SigSubquery: {spec: "ix*:x", row: subqueryRow, nulls: true, volatile: true},
 	}
 }
 
