@@ -105,6 +105,7 @@ type Client struct {
 	exchange   exchangeStores
 	oracle     oracle
 	barriers   sync.Map                                   // *leaderBarriers by store ID
+	cleanups   sync.Map                                   // *Cleanup by start timestamp
 	leaseEnded atomic.Pointer[func(storage.LeaseID) bool] // see WatchLeases
 
 	followerAcks, speculation suspension

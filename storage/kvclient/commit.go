@@ -327,12 +327,3 @@ func (cm *committer) rollbackLocks(ctx context.Context, source mutationSource) e
 	}
 	return cm.resolveRanges(ctx, 0)
 }
-
-// cleanUp runs the removal of a transaction's locks in the background. Readers resolve the locks that it leaves.
-func (c *Client) cleanUp(startTS uint64, remove func(context.Context) error) {
-	c.spawn(func(ctx context.Context) {
-		if err := remove(ctx); err != nil {
-			c.opts.Logger.Warn("cannot remove all locks of a transaction; readers will", "start_ts", startTS, "err", err)
-		}
-	})
-}
