@@ -1,18 +1,15 @@
 package fulltext
 
-import (
-	"regexp"
-	"strings"
-)
+import "strings"
 
-// phrase returns the query for a sequence of adjacent words. The index finds the rows that contain all the words, and a regular
-// expression then checks that they are adjacent. As in InnoDB, the phrase starts at its first indexed word.
+// phrase returns the query for a sequence of adjacent words. The index finds the rows that contain all the words, and a search of
+// their text then checks that these are adjacent. As in InnoDB, the phrase starts at its first indexed word.
 func (t *Tokenizer) phrase(text string) Query {
 	var q Query
 	if t.ngram {
 		eachNgram([]byte(text), func(pair []byte) { q.Terms = append(q.Terms, Term{Key: t.key(pair)}) })
 		if len(q.Terms) > 1 {
-			q.Text = regexp.QuoteMeta(text)
+			q.Text = text
 		}
 		return q
 	}
@@ -29,10 +26,16 @@ func (t *Tokenizer) phrase(text string) Query {
 		q.Words = " " + strings.Join(words, " ") + " "
 	}
 	if len(words) > 1 {
-		q.Text = "(^|" + Separator + ")" + strings.Join(words, Separator+"+") + "(" + Separator + "|$)"
+		q.Text = q.Words
 	}
 	return q
 }
 
 // Separator is a regular expression that matches a character for which isWordRune is false.
 const Separator = `[^\p{L}\p{N}\p{M}_]`
+
+// Expands reports whether a character may equal several others in the collation, as ß equals ss, while accents do not count. A
+// search for a substring by characters misses such matches, but one in the sort key of the text finds them.
+func (t *Tokenizer) Expands() bool {
+	return t.key([]byte("ß")) == t.key([]byte("ss")) && t.key([]byte("é")) == t.key([]byte("e"))
+}

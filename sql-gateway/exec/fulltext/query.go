@@ -23,7 +23,9 @@ const (
 type Query struct {
 	Role  Role
 	Terms []Term // terms of a word or phrase; words that are not indexed have none
-	Text  string // for a multi-word phrase, a regular expression that rows must match
+	// Text is set for a phrase of several words. A column must contain it, as compared in its collation. With the default parser
+	// it equals Words.
+	Text string
 	// Words is the word or phrase as it appears in a text in which a space replaces each run of Separator, and which begins and
 	// ends with one. It is set in boolean mode with the default parser, if there are Terms.
 	Words string

@@ -99,6 +99,9 @@ type searchID struct {
 
 // search is the state of one MATCH ... AGAINST while it is built.
 type search struct {
+	// bySortKey is set if phrases are searched in the sort keys of texts; see fulltext.Tokenizer.Expands.
+	bySortKey bool
+
 	*clause
 	src     *source
 	index   *schema.FulltextIndex // nil if the columns are scanned
@@ -179,7 +182,7 @@ func (s *search) parse(n *ast.MatchAgainst) (q fulltext.Query, err error) {
 		return q, err
 	}
 	text := string(against.Value().Bytes())
-	s.id.text = text
+	s.id.text, s.bySortKey = text, t.Expands()
 	if !n.Modifier.IsBooleanMode() {
 		return t.Natural(text), nil
 	}

@@ -2,9 +2,11 @@ package bind
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/fulltext"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -65,7 +67,7 @@ func (s *search) scannedOperands(group []fulltext.Query) func(fulltext.Query) (r
 		if rank = realConst(1); q.Group != nil {
 			rank, found, err = s.group(q.Group)
 		} else {
-			found, err = s.contains(q.Words)
+			found, err = s.contains(q.Words, true)
 		}
 		if err != nil {
 			return nil, nil, err
@@ -78,9 +80,13 @@ func (s *search) scannedOperands(group []fulltext.Query) func(fulltext.Query) (r
 	}
 }
 
-// contains builds the condition that a searched column has the words of a fulltext.Query, as compared in its collation.
-func (s *search) contains(words string) (*scalar.Expr, error) {
-	if words == "" {
+// wordGap separates words where texts are compared. A space would not count at the end of a sort key.
+const wordGap = ","
+
+// contains builds the condition that a searched column has a text, as compared in its collation. byWords means that the text has
+// the form of fulltext.Query.Words.
+func (s *search) contains(text string, byWords bool) (*scalar.Expr, error) {
+	if text == "" {
 		return scalar.IntConst(0), nil // an index would not have the word either
 	}
 	var err error
@@ -90,11 +96,21 @@ func (s *search) contains(words string) (*scalar.Expr, error) {
 		}
 		return e
 	}
-	space := s.b.TextConst(" ")
+	gap := s.b.TextConst(wordGap)
+	if byWords {
+		text = strings.ReplaceAll(text, " ", wordGap)
+	}
 	conds := make([]*scalar.Expr, len(s.columns))
 	for i, col := range s.columns {
-		padded := call("concat_ws", space, space, col, space) // not NULL
-		at := call("locate", s.b.TextConst(words), call("regexp_replace", padded, s.b.TextConst(fulltext.Separator+"+"), space))
+		wanted, in := s.b.TextConst(text), call("concat_ws", gap, gap, col, gap) // not NULL
+		if byWords {
+			in = call("regexp_replace", in, s.b.TextConst(fulltext.Separator+"+"), gap)
+		}
+		if s.bySortKey {
+			wanted = scalar.Const(datum.NewString(text), scalar.StringType(-1, col.Type))
+			wanted, in = call("weight_string", wanted), call("weight_string", in)
+		}
+		at := call("locate", wanted, in)
 		if err == nil {
 			conds[i], err = s.b.Compare(scalar.CmpGT, at, scalar.IntConst(0))
 		}

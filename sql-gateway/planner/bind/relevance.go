@@ -253,7 +253,7 @@ func (s *search) operand(q fulltext.Query) (rank, found *scalar.Expr, err error)
 }
 
 // words builds the rank and the match condition of a word or phrase. A row must contain all terms. For a phrase, a searched column
-// must also match the regular expression q.Text, which checks the word order.
+// must also contain q.Text, which checks the word order.
 func (s *search) words(q fulltext.Query) (rank, found *scalar.Expr, err error) {
 	if len(q.Terms) == 0 {
 		return realConst(0), scalar.IntConst(0), nil // a word that is not indexed matches no row
@@ -277,18 +277,11 @@ func (s *search) words(q fulltext.Query) (rank, found *scalar.Expr, err error) {
 	if q.Text == "" {
 		return rank, scalar.JoinAnd(all), nil
 	}
-	var texts []*scalar.Expr
-	for _, col := range s.columns {
-		match, err := s.b.Function("regexp_like", []*scalar.Expr{col, s.b.TextConst(q.Text)})
-		if err != nil {
-			return nil, nil, err
-		}
-		if match, err = s.b.IfNull(match, scalar.IntConst(0)); err != nil {
-			return nil, nil, err
-		}
-		texts = append(texts, match)
+	inOrder, err := s.contains(q.Text, q.Words != "")
+	if err != nil {
+		return nil, nil, err
 	}
-	found = scalar.JoinAnd(append(all, scalar.JoinOr(texts)))
+	found = scalar.JoinAnd(append(all, inOrder))
 	rank, err = s.b.CaseOf([]*scalar.Expr{found, rank, realConst(0)})
 	return rank, found, err
 }
