@@ -31,6 +31,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // execution is one attempt to run a statement. It belongs to the session's goroutine; goroutines that read from the stores write
@@ -95,6 +96,8 @@ type execution struct {
 	firstUserLock uint64
 	// savedUserVars holds the session's user variables from before the statement's first assignment, or nil.
 	savedUserVars map[string]userVar
+	// cleanup is set by a LOAD DATA whose transaction has more than one batch of rows.
+	cleanup *kvclient.Cleanup
 	// importing is nil unless the statement is IMPORT INTO.
 	importing *importinto.Import
 

@@ -40,6 +40,11 @@ func (e *execution) loadsFromTables() bool {
 	if target, err := bind.LoadTarget(e.planContext(), stmt); err == nil && len(target.Table.Triggers) > 0 { // change reports an error
 		return true
 	}
+	return e.setUsesTables(stmt)
+}
+
+// setUsesTables reports whether the SET clause of a LOAD DATA may read or change tables.
+func (e *execution) setUsesTables(stmt *ast.LoadDataStmt) bool {
 	hasSubquery := func(a *ast.Assignment) bool { return bind.HasSubquery(a.Expr) }
 	return len(stmt.ColumnAssignments) > 0 && (slices.ContainsFunc(stmt.ColumnAssignments, hasSubquery) || e.functionsUseTables())
 }
@@ -95,7 +100,36 @@ func (c *change) loadFile(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, 
 }
 
 func (c *change) loadOnce(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, error) {
-	return load.Run(c.ctx, c.env, stmt, file, load.Options{Staging: c.staging()})
+	opts := load.Options{Staging: c.staging()}
+	if c.importing == nil && c.s.vars.Compatibility().LoadsAtomically() {
+		opts.EndBatch = func() error { return c.continueLoad(stmt) }
+	}
+	return load.Run(c.ctx, c.env, stmt, file, opts)
+}
+
+// continueLoad keeps an autocommit load in one transaction where it would otherwise commit a batch. The transaction becomes a bulk
+// write if it can, and else spills.
+func (c *change) continueLoad(stmt *ast.LoadDataStmt) error {
+	if c.cleanup == nil {
+		c.cleanup = c.env.Txn.WatchCleanup()
+	}
+	if err := c.confirmSkipped(); err != nil {
+		return err
+	}
+	if !c.env.Txn.Bulk() && c.bulkObstacle() == "" && !c.setUsesTables(stmt) {
+		c.env.Txn.ContinueAsBulk()
+	}
+	return nil
+}
+
+// confirmSkipped waits for the transactions that are changing the duplicates which the load has skipped since the last call.
+func (c *change) confirmSkipped() error {
+	if c.env.Skipped == nil || c.env.Skipped.Empty() {
+		return nil
+	}
+	c.SetWaiting(true)
+	defer c.SetWaiting(false)
+	return c.s.txn.ConfirmDuplicates(c.ctx, c.env.Txn, c.env.Skipped, record.ExclusiveLock(c.s.vars).Wait)
 }
 
 // loadWithLocks keeps a copy of the file for the attempts after a conflict. Without a temporary directory they fail with error
@@ -129,22 +163,14 @@ func (c *change) loadWithLocks(stmt *ast.LoadDataStmt, file io.Reader) (res *dml
 
 // loadInBatches confirms the duplicates that an autocommit load has skipped, before each transaction of it ends.
 func (c *change) loadInBatches(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, error) {
-	env, wait := c.env, record.ExclusiveLock(c.s.vars).Wait
+	env := c.env
 	env.Skipped = new(record.Keys)
 	defer env.Skipped.Clear()
-	confirm := func() error {
-		if env.Skipped.Empty() {
-			return nil
-		}
-		c.SetWaiting(true)
-		defer c.SetWaiting(false)
-		return c.s.txn.ConfirmDuplicates(c.ctx, env.Txn, env.Skipped, wait)
-	}
 	for _, end := range []*func(context.Context) error{&env.Flush, &env.Settle} {
 		if plain := *end; plain != nil {
 			defer func() { *end = plain }()
 			*end = func(ctx context.Context) error {
-				if err := confirm(); err != nil {
+				if err := c.confirmSkipped(); err != nil {
 					return err
 				}
 				return plain(ctx)
@@ -155,5 +181,5 @@ func (c *change) loadInBatches(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Res
 	if err != nil {
 		return nil, err
 	}
-	return res, confirm()
+	return res, c.confirmSkipped()
 }

@@ -109,6 +109,9 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 			e.allowReoptimization()
 		}
 		err := e.runAttempt()
+		if e.cleanup != nil { // the client's next change could time out on the remaining locks
+			e.cleanup.Await(ctx)
+		}
 		again := e.retry(err)
 		switch {
 		case again:

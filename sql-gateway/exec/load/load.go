@@ -33,6 +33,9 @@ const (
 type Options struct {
 	// Staging, when not nil, lets the load fill an empty table out of sight.
 	Staging *Staging
+	// EndBatch, when not nil, is called instead of the commit of each batch but the last. All rows then stay in Env.Txn, which the
+	// caller commits, unless a stage publishes them.
+	EndBatch func() error
 	// batchRows are after how many rows the load commits; 0: flushRows.
 	batchRows uint64
 }
@@ -65,7 +68,7 @@ type loadColumn struct{ column, variable int }
 // Run reads r by the statement's FIELDS and LINES clauses. LOCAL works as IGNORE does: the sender cannot be asked again, so bad
 // values and duplicates are warnings. With env.Flush the rows go in transactions of some 60,000 rows or 7 MiB: after an
 // error those before it are committed, all of them up to some batch. But with opts.Staging an empty table gets all rows of a large file
-// at once, or none.
+// at once, or none, and so does any table with opts.EndBatch.
 func Run(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.Reader, opts Options) (*dml.Result, error) {
 	own := *env // before newLoader adapts it: the loaders of parts do so, too
 	l, err := newLoader(ctx, env, stmt, r)
@@ -263,6 +266,12 @@ func (l *loader) write(ctx context.Context, rows [][]datum.Datum, keys []dml.Enc
 		if err := l.startStage(ctx); err != nil || l.staged != nil {
 			return err
 		}
+	}
+	switch {
+	case l.opts.EndBatch != nil && end:
+		return ctx.Err()
+	case l.opts.EndBatch != nil:
+		return cmp.Or(l.opts.EndBatch(), ctx.Err())
 	}
 	if err := l.inserter.Commit(ctx); err != nil || !end {
 		return err

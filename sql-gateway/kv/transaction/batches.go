@@ -94,15 +94,13 @@ func (s *State) batchError(err error) error {
 func (s *State) ConfirmDuplicates(ctx context.Context, txn *kvclient.Txn, keys *record.Keys, wait time.Duration) error {
 	defer keys.Clear()
 	return s.LockError(ctx, keys.Each(func(found [][]byte) error {
-		var stored [][]byte
-		var locks []kvclient.RangeLock
-		for _, key := range found {
-			if _, own := txn.Written(key); !own {
-				stored, locks = append(stored, key), append(locks, kvclient.RangeLock{KeyRange: kvclient.PointRange(key)})
-			}
+		stored, err := withoutOwnKeys(ctx, txn, found)
+		if err != nil || len(stored) == 0 {
+			return err
 		}
-		if len(stored) == 0 {
-			return nil
+		locks := make([]kvclient.RangeLock, len(stored))
+		for i, key := range stored {
+			locks[i].KeyRange = kvclient.PointRange(key)
 		}
 		locker := txn.RangeLocker()
 		defer locker.Close()
@@ -111,6 +109,16 @@ func (s *State) ConfirmDuplicates(ctx context.Context, txn *kvclient.Txn, keys *
 		}
 		return s.requireTaken(ctx, stored)
 	}))
+}
+
+// withoutOwnKeys returns those of the taken keys that txn has not inserted itself.
+func withoutOwnKeys(ctx context.Context, txn *kvclient.Txn, taken [][]byte) ([][]byte, error) {
+	taken = slices.DeleteFunc(slices.Clone(taken), func(key []byte) bool { _, own := txn.Written(key); return own })
+	if !txn.Flushed() || len(taken) == 0 {
+		return taken, nil
+	}
+	stored, err := txn.Snapshot().BatchGet(ctx, taken) // flushed keys are neither in the buffer nor in the snapshot
+	return slices.DeleteFunc(taken, func(key []byte) bool { return stored[string(key)] == nil }), err
 }
 
 func (s *State) requireTaken(ctx context.Context, keys [][]byte) error {
