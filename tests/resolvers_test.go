@@ -24,7 +24,7 @@ const tableLookup = ".Table(db, name)"
 // lookup is named by the end of the called expression, or by the type that is constructed.
 var resolvers = map[string][]string{
 	tableLookup: {
-		"planner/bind.Table", // the resolver, which has just authorized the name
+		"planner/bind.Table", "planner/bind.confirmWrite", // the resolver, which has just authorized the name
 		// Implementations of bind.Schema and their helpers, which the resolver calls.
 		"session.Table", "session.current", "session.historicalTable", "planner.Table", "planner/materialize.Table", "directplan.Table",
 		// Cached plans compare the result with the definition that the resolver returned, and authorize their list again.

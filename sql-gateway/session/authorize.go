@@ -31,8 +31,10 @@ func (s *Session) authorize(ctx context.Context, st *statement) error {
 	return s.checkWrite(st)
 }
 
-// checkWrite rejects a writing statement if the server or the transaction is read-only.
+// checkWrite rejects a writing statement if the server or the transaction is read-only. For one that may turn out to change only
+// temporary tables it sets st.readOnly instead, and tables.Table or schemaChange.run decides.
 func (s *Session) checkWrite(st *statement) error {
+	st.readOnly = nil
 	accounts := effect.ChangesAccounts(st.node)
 	switch st.effect {
 	case effect.ReadsRows, effect.WritesRows, effect.DefinesSchema:
@@ -41,20 +43,31 @@ func (s *Session) checkWrite(st *statement) error {
 			return nil
 		}
 	}
-	st.readOnly = s.txn.ReadOnly()
-	switch {
-	case st.effect == effect.ReadsRows:
+	inReadOnly := s.txn.ReadOnly() && !accounts
+	if st.effect == effect.ReadsRows {
 		return nil
-	case s.conn.ForbidsWrites():
+	}
+	if s.conn.ForbidsWrites() {
 		return mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
+	}
+	refusal := s.readOnlyServer()
+	if refusal == nil && inReadOnly {
+		refusal = mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
+	}
+	if st.effect == effect.WritesRows && s.temporary.Exist() || st.effect == effect.DefinesSchema && !inReadOnly {
+		st.readOnly = refusal
+		return nil
+	}
+	return refusal
+}
+
+// readOnlyServer returns the error for a write if read_only or super_read_only applies to the session, and otherwise nil.
+func (s *Session) readOnlyServer() error {
+	switch {
 	case s.gw.ReadOnly() && !s.isPeer():
 		return transaction.ErrReadOnly
 	case s.gw.Globals.On("read_only") && !s.access().Has(account.Super, account.ConnectionAdmin):
 		return mysql.NewErr(mysql.ErrOptionPreventsStatement, "--read-only")
-	case accounts:
-		return nil
-	case st.readOnly && (st.effect != effect.WritesRows || !s.temporary.Exist()): // else tables.Table decides
-		return mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func (e *execution) call(stmt *ast.CallStmt) (*result, error) {
 	name := program.Name{DB: stmt.Procedure.Schema.O, Name: stmt.Procedure.FnName.O}
 	args := make([]interpreter.Value, len(stmt.Procedure.Args))
 	into, sent := make([]string, len(args)), make([]bool, len(args))
-	e.expr.Assigns = true
+	e.assignResult()
 	for i, x := range stmt.Procedure.Args {
 		v, err := evaluator{e}.value(x)
 		if err != nil {

@@ -37,6 +37,9 @@ func (c schemaChange) run() (wire.OK, error) {
 	if err != nil {
 		return wire.OK{}, err
 	}
+	if shared && c.readOnly != nil {
+		return wire.OK{}, c.readOnly
+	}
 	if s.vars.At(sysvar.SQLRequirePrimaryKey).On && !s.replicates {
 		if err := safeguard.RequirePrimaryKey(c.unlockedContext(), c.node); err != nil {
 			return wire.OK{}, err

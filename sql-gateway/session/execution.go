@@ -138,6 +138,9 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		disabled := optimization.ParseKnown(list)
 		e.expr.Flags, e.expr.DisabledRules = e.expr.Flags|disabled.Flags, disabled.Rules
 	}
+	if st.assigns {
+		e.assignResult()
+	}
 	e.env = executor.Env{Expr: &e.expr, Memory: &e.memory, Spill: s.gw.Spill, Workers: runtime.GOMAXPROCS(0), Sorted: &m.sorted}
 	_, selects := st.node.(*ast.SelectStmt)
 	e.reads = read.Reader{

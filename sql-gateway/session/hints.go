@@ -82,6 +82,11 @@ func (a *hintScope) set(v hint.SetVar) error {
 		return err
 	}
 	s := a.s
+	if !s.unrestricted {
+		if err := s.checker().SessionVariable(v.Name, s.restrictions()); err != nil {
+			return err
+		}
+	}
 	if err := s.checkTextVariable(v.Name, val); err != nil {
 		return err
 	}

@@ -160,11 +160,10 @@ func (t tables) checkLocks(def *schema.Table) error {
 	if len(def.Locks) == 0 && !locked || def.View != nil {
 		return nil
 	}
-	writes := t.e.writes(def.DB, def.Name)
 	if _, locks := t.e.node.(*ast.LockTablesStmt); locked && !locks {
-		return s.gw.Catalog.Current().CheckLocked(def, s.id, writes)
+		return s.gw.Catalog.Current().CheckLocked(def, s.id, t.e.targetsTable(def.DB, def.Name))
 	}
-	return t.awaitLocks(def, writes)
+	return t.awaitLocks(def, t.e.writes(def.DB, def.Name))
 }
 
 // awaitLocks waits until the table locks of other connections allow the statement to read or write def.

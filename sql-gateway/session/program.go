@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -42,11 +43,35 @@ func (s *Session) runAs(o *schema.Origin, db string, definer bool, run func() er
 		s.vars.Set("sql_mode", o.SQLMode)
 		s.setMode(o.SQLMode)
 	}
-	if caller := s.vars.At(sysvar.CollationConnection).Text; o.Collate != "" && o.Collate != caller {
+	client, collation := s.vars.At(sysvar.CharacterSetClient).Text, s.vars.At(sysvar.CollationConnection).Text
+	defer s.restoreNames(client, collation)
+	if o.Collate != "" && o.Collate != collation {
 		s.vars.SetLinked("collation_connection", o.Collate)
-		defer s.vars.SetLinked("collation_connection", caller)
 	}
 	return run()
+}
+
+// restoreNames sets the character set of the client's statements and the connection's collation back after a stored program, which
+// may have run SET NAMES.
+func (s *Session) restoreNames(client, collation string) {
+	if s.vars.At(sysvar.CharacterSetClient).Text != client {
+		s.vars.Set("character_set_client", client)
+	}
+	if s.vars.At(sysvar.CollationConnection).Text != collation {
+		s.vars.SetLinked("collation_connection", collation)
+	}
+}
+
+// assignsStrictly reports whether a stored program fails if it loses data while it computes a value that it assigns or returns.
+func (s *Session) assignsStrictly() bool {
+	return s.parser.mode.HasStrictMode() && s.vars.Compatibility() == compat.MySQL
+}
+
+// assignResult makes e evaluate values for the variables, parameters or the result of a stored program.
+func (e *execution) assignResult() {
+	if e.expr.Assigns = true; e.s.assignsStrictly() {
+		e.expr.EvaluateStrictly()
+	}
 }
 
 // actAs switches the session to the privileges of a definer.

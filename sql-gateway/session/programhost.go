@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -64,7 +65,8 @@ func (h *programHost) bind(q *program.SQL, args []interpreter.Value) *statement 
 	p, ok := q.Kept.(*prepared)
 	if !ok {
 		p = &prepared{
-			s: h.s, node: q.Node, text: q.Text, markers: len(q.Reads), digest: h.s.gw.Insight.Digest(q.Text, h.s.parser.mode),
+			s: h.s, node: dialect.Upkeep(q.Node), text: q.Text, markers: len(q.Reads),
+			digest: h.s.gw.Insight.Digest(q.Text, h.s.parser.mode),
 		}
 		p.kept.key = planKey{q.Key, h.s.parseSettings()}
 		q.Kept = p
@@ -119,6 +121,9 @@ func (h *programHost) discard(ctx context.Context, res *result) error {
 // Query implements interpreter.Host.
 func (h *programHost) Query(ctx context.Context, q *program.SQL, args []interpreter.Value) (interpreter.Rows, error) {
 	st := h.bind(q, args)
+	if sel, ok := q.Node.(*ast.SelectStmt); ok && q.Into != nil && sel.From == nil && sel.Where == nil {
+		st.assigns = !slices.ContainsFunc(q.Into, func(to program.Place) bool { return to.Kind == program.UserVar })
+	}
 	rows := &programRows{}
 	st.rowSink = func(res *result) error {
 		if q.Into != nil && res.plan != nil && res.plan.Plan != nil {
@@ -202,7 +207,9 @@ func (h *programHost) Evaluate(
 	}
 	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args), inProgram: true}
 	e := s.newExecution(ctx, st, new(measurement), nil, 1)
-	e.expr.Assigns = assigned
+	if assigned {
+		e.assignResult()
+	}
 	v, err := evaluator{e}.programValue(q, args)
 	if err != nil {
 		return interpreter.Value{}, e.undo(err)

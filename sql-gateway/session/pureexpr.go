@@ -57,6 +57,9 @@ func (h *programHost) evalPure(q *program.SQL, args []interpreter.Value, assigne
 	k, ok := q.Kept.(*pureExpr)
 	if !ok || k.settings != settings || !slices.EqualFunc(args, k.types, hasType) {
 		e := h.idleExecution(&ast.DoStmt{})
+		if assigned {
+			e.assignResult()
+		}
 		k = &pureExpr{settings: settings, ctx: e.expr, warnings: expr.Warnings{Limit: maxWarnings}}
 		k.ctx.Warnings, k.ctx.Memory = &k.warnings, &k.memory
 		var err error

@@ -45,8 +45,8 @@ func (t tables) Table(db, name string) (*schema.Table, error) {
 		}
 		return t.readable(own)
 	}
-	if t.e.readOnly && t.e.writes(db, name) {
-		return nil, mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
+	if t.e.readOnly != nil && t.e.targetsTable(db, name) {
+		return nil, t.e.readOnly
 	}
 	if historical := s.txn.Snapshot(); historical != nil {
 		return t.historicalTable(historical.Schema, db, name)
@@ -63,6 +63,12 @@ func (t tables) Related(name schema.TableName, writes bool) (*schema.Table, erro
 func (e *execution) writes(db, name string) bool {
 	return e.effect == effect.WritesRows &&
 		slices.ContainsFunc(e.uses, func(u privilege.Use) bool { return u.Writes && u.Names(db, name) })
+}
+
+// targetsTable is writes without the tables of a multi-table UPDATE that are not known to be changed.
+func (e *execution) targetsTable(db, name string) bool {
+	return e.effect == effect.WritesRows &&
+		slices.ContainsFunc(e.uses, func(u privilege.Use) bool { return u.Writes && !u.Tentative && u.Names(db, name) })
 }
 
 // usesStoredTable reports whether the statement has been authorized for a table other than a system table.

@@ -21,12 +21,14 @@ type statement struct {
 	text string
 	// effect is set by authorize.
 	effect effect.Effect
-	// readOnly is set by authorize for DML in a READ ONLY transaction, which may change only temporary tables.
-	readOnly bool
+	// readOnly is set by authorize if the statement may change only temporary tables. It is the error for any other change.
+	readOnly error
 	// params are the values of the ? markers.
 	params []wire.Param
 	// inProgram is true if params are the variables of a stored program.
 	inProgram bool
+	// assigns is true for a stored program's SELECT ... INTO whose only work is to compute the values of its variables.
+	assigns bool
 	// using lists the user variables from which EXECUTE has taken params. byProgram is true if a stored program has run that EXECUTE.
 	using     []string
 	byProgram bool

@@ -113,5 +113,14 @@ func (f functions) EnterFunction(full string, enter func(*program.Program, uint6
 		return err
 	}
 	defer s.leaveRoutine(r)
-	return s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() error { return enter(p, planner.ExprMode(s.parser.mode)) })
+	return s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() error {
+		mode := planner.ExprMode(s.parser.mode)
+		if p.Formula != nil && s.assignsStrictly() {
+			if !s.gw.Client.Features().Active(feature.StrictFunctions) {
+				return sqlerr.NotSupported("inlining %s before the upgrade is finalized", full)
+			}
+			mode |= expr.ModeStrictResult
+		}
+		return enter(p, mode)
+	})
 }

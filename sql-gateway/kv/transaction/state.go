@@ -274,9 +274,14 @@ func (s *State) ReadOnly() bool {
 	return s.readOnly
 }
 
+// writesPermanentKeys reports whether txn has written anything but temporary tables.
+func writesPermanentKeys(txn *kvclient.Txn) bool {
+	return txn.HasWrites(kvclient.KeyRange{End: temporaryKeys.Start}) || txn.HasWrites(kvclient.KeyRange{Start: temporaryKeys.End})
+}
+
 // Commit commits the transaction. It releases the metadata locks even if the commit fails.
 func (s *State) Commit(ctx context.Context) error {
-	if s.txn != nil && s.txn.Len() > 0 && s.MultiStatement() && s.gateway.ReadOnly() {
+	if s.txn != nil && s.txn.Len() > 0 && s.MultiStatement() && s.gateway.ReadOnly() && writesPermanentKeys(s.txn.Txn) {
 		s.Rollback()
 		return ErrReadOnly
 	}

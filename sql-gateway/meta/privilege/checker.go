@@ -3,8 +3,8 @@
 // Whoever resolves the name of a table or a column describes it as a Use, and has an Authorizer decide on it before the lookup; see
 // bind.Context.Table. A cached plan keeps the List of its uses.
 //
-// A Checker has the rules for whole statements: users.go covers accounts and variables, and rules.go the others. Those of schema
-// changes are in exec/ddl, where their names are resolved.
+// A Checker has the rules for whole statements: users.go covers accounts, variables.go SET, and rules.go the others. Those of
+// schema changes are in exec/ddl, where their names are resolved.
 package privilege
 
 import (

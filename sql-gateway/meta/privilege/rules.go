@@ -8,12 +8,13 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
 // This file has the privilege rules for statements other than those of exec/ddl. A statement without a rule requires SUPER.
 
 // Check returns an error if the account may not execute the statement. It does not check the tables and columns that the statement
-// resolves when it is planned or run.
+// resolves when it is planned or run. SET has a method of its own.
 func (c *Checker) Check(node ast.StmtNode) error {
 	switch n := node.(type) {
 	case *ast.SelectStmt:
@@ -40,8 +41,6 @@ func (c *Checker) Check(node ast.StmtNode) error {
 		return c.show(n)
 	case *ast.UseStmt:
 		return c.Visible(n.DBName)
-	case *dialect.SetStmt:
-		return c.set(n)
 	case *ast.LockTablesStmt:
 		for _, l := range n.TableLocks {
 			if err := c.RequireDatabase(l.Table.Schema.L, account.LockTables); err != nil {
@@ -52,14 +51,15 @@ func (c *Checker) Check(node ast.StmtNode) error {
 	case *dialect.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt, *ast.SavepointStmt, *ast.ReleaseSavepointStmt,
 		*ast.SetRoleStmt, *ast.PrepareStmt, *ast.KillStmt,
 		*ast.ExecuteStmt, *ast.DeallocateStmt, *ast.UnlockTablesStmt, *ast.HelpStmt, *ast.ExplainForStmt, *ast.SetSessionStatesStmt,
+		*program.ConditionStmt,
 		*ast.SetResourceGroupStmt: // see Session.setResourceGroup
 		return nil // these affect only the session; KILL and EXPLAIN FOR check the connection's owner when they run
 	}
 	return c.checkAdmin(node)
 }
 
-// configure checks SHOW CONFIG and SET CONFIG. TiDB's static privilege CONFIG does not exist here: earlier releases cannot read an
-// account that has it.
+// configure checks SHOW CONFIG, SET CONFIG and SET GLOBAL. TiDB's static privilege CONFIG does not exist here: earlier releases
+// cannot read an account that has it.
 func (c *Checker) configure() error {
 	return c.requireGlobal(account.Super, "SUPER or SYSTEM_VARIABLES_ADMIN", account.SystemVariablesAdmin)
 }

@@ -19,8 +19,11 @@ type Use struct {
 	Rule   Rule
 	// View is the view whose query has the name. It is nil for a name in the statement itself.
 	View *View
-	// Writes is set if the statement may change the table. A multi-table UPDATE knows that for certain only after its lookups.
+	// Writes is set if the statement may change the table.
 	Writes bool
+	// Tentative is set with Writes for the tables of a multi-table UPDATE, which knows its targets only after its lookups. Each
+	// target then gets a second Use without it.
+	Tentative bool
 	// Private is set for a table that only this session sees, such as a temporary table. It needs no privileges.
 	Private bool
 }

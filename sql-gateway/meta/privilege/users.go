@@ -1,8 +1,6 @@
 package privilege
 
 import (
-	"strings"
-
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -126,27 +124,4 @@ func ChangesPassword(self account.Name, node ast.StmtNode) bool {
 	default:
 		return false
 	}
-}
-
-// restrictedVariables are the session variables that control replication. Setting them requires a privilege.
-var restrictedVariables = map[string]bool{"sql_log_bin": true, "gtid_next": true}
-
-// set checks SET. Global, instance and restricted session variables require administrative privileges.
-func (c *Checker) set(n *dialect.SetStmt) error {
-	for _, v := range n.Variables {
-		name := strings.ToLower(v.Name)
-		switch {
-		case v.IsSystem && (v.IsGlobal || v.IsInstance):
-			if err := c.requireGlobal(account.Super, "SUPER or SYSTEM_VARIABLES_ADMIN", account.SystemVariablesAdmin); err != nil {
-				return err
-			}
-		case v.IsSystem && restrictedVariables[name]:
-			err := c.requireGlobal(account.Super, "SUPER, SYSTEM_VARIABLES_ADMIN or SESSION_VARIABLES_ADMIN",
-				account.SystemVariablesAdmin, account.SessionVariablesAdmin)
-			if err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }

@@ -2,6 +2,8 @@
 package effect
 
 import (
+	"iter"
+	"maps"
 	"reflect"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -88,6 +90,9 @@ func effectsOf(lists map[Effect][]ast.StmtNode) map[reflect.Type]Effect {
 // Of returns the effect of a statement, or 0 if its type is unknown.
 func Of(node ast.StmtNode) Effect { return effects[reflect.TypeOf(node)] }
 
+// Kinds returns the types of all statements, in no particular order.
+func Kinds() iter.Seq[reflect.Type] { return maps.Keys(effects) }
+
 // ChangesAccounts reports whether node is an account management statement, such as CREATE USER or GRANT.
 func ChangesAccounts(node ast.StmtNode) bool {
 	switch node.(type) {
@@ -120,6 +125,8 @@ func EndsTransaction(node ast.StmtNode) bool {
 func UsesNoTransaction(n ast.Node) bool {
 	switch stmt := n.(type) {
 	case *dialect.SetStmt, *ast.ShowStmt, *ast.DoStmt, *ast.UseStmt, *ast.PrepareStmt, *ast.DeallocateStmt, *ast.SavepointStmt:
+		return true
+	case *ast.CallStmt: // the procedure's statements count individually
 		return true
 	case *ast.SelectStmt:
 		return stmt.From == nil

@@ -160,7 +160,7 @@ func (p *parser) assignment() Statement {
 		return nil
 	}
 	p.Pos = start
-	whole := slices.Contains(specialSetKeywords, p.Peek(0).Word) && p.Peek(1).Word != "="
+	whole := slices.Contains(specialSetKeywords, p.Peek(0).Word) && p.Peek(1).Word != "=" || p.Is("password")
 	if name, ok := p.Peek(0).Identifier(); ok && !whole && p.Peek(1).Word == "=" && !p.IsSystem(name) {
 		p.Fail(sqlerr.New(mysql.ErrUnknownSystemVariable, name))
 		return nil

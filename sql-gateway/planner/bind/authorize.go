@@ -62,7 +62,7 @@ func (c *Context) authorize(u privilege.Use) error {
 func (c *Context) AuthorizeTable(name *ast.TableName, use privilege.Use) (privilege.Use, error) {
 	use.DB, use.Table, use.View = cmp.Or(name.Schema.O, c.defaultDB()), name.Name.O, c.view
 	if c.view != nil {
-		use.Writes = c.view.Use.Writes
+		use.Writes, use.Tentative = c.view.Use.Writes, c.view.Use.Tentative
 	}
 	if use.DB == "" {
 		return use, sqlerr.New(mysql.ErrNoDB)
@@ -106,6 +106,22 @@ func (c *Context) Table(name *ast.TableName, use privilege.Use) (*privilege.Guar
 func (c *Context) PermanentTable(name *ast.TableName, use privilege.Use) (*privilege.Guard, error) {
 	defer c.hideTemporary()()
 	return c.Table(name, use)
+}
+
+// confirmWrite resolves a table again once it is certain that the statement changes it.
+func (c *Context) confirmWrite(g *privilege.Guard) error {
+	use := g.Use
+	if !use.Tentative {
+		return nil
+	}
+	if use.Tentative = false; use.View != nil {
+		defer c.hideTemporary()()
+	}
+	if err := c.authorize(use); err != nil {
+		return err
+	}
+	_, err := c.Schema.Table(use.DB, use.Table)
+	return err
 }
 
 // enterView makes names resolve as in the query of a view, until leave is called.
@@ -279,7 +295,7 @@ func hasAlias(tables []*ast.TableName, alias string) bool {
 // updateUse returns the tableUse of an UPDATE. Which of several tables it changes is known only when SET has been resolved; see
 // dmlBuilder.owner.
 func updateUse(stmt *ast.UpdateStmt) tableUse {
-	use := privilege.Use{Rule: privilege.SelectOrUpdate, Writes: true}
+	use := privilege.Use{Rule: privilege.SelectOrUpdate, Writes: true, Tentative: true}
 	if isSingleTable(stmt.TableRefs) {
 		use = privilege.Use{Need: account.Update, Writes: true}
 	}

@@ -49,7 +49,7 @@ func (b *builder) warnOfEarlyCalls(s *ast.SelectStmt, from logical.Node) {
 
 // warnOfEarlySubquery warns if it may matter that a subquery runs before the expression that it is part of. r is its plan, and at
 // its position.
-func (c *clause) warnOfEarlySubquery(sub *ast.SubqueryExpr, r *rel, at position) {
+func (c *clause) warnOfEarlySubquery(sub ast.Node, r *rel, at position) {
 	b := c.b
 	if !b.Acts || b.vars == nil || c.inlinedEffect(r) != nil {
 		return

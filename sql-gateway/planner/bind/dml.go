@@ -184,7 +184,7 @@ func newDML(b *builder, with *ast.WithClause, refs *ast.TableRefsClause, use tab
 	if err != nil {
 		return nil, err
 	}
-	d.node, d.conds = logical.NewSelect(d.node, conds), slices.Clone(conds)
+	d.node, d.conds = logical.NewSelect(d.node, b.inWrittenOrder(d.node, conds)), slices.Clone(conds)
 	return d, nil
 }
 
@@ -213,6 +213,9 @@ func (d *dmlBuilder) change(s *source) (*DMLTable, error) {
 	}
 	if at, ok := d.first[s]; ok {
 		return &d.plan.Tables[at], nil
+	}
+	if err := d.b.ctx.confirmWrite(s.guard.Innermost()); err != nil {
+		return nil, err
 	}
 	d.first[s], s.scan.LocksExclusively = len(d.plan.Tables), d.b.ctx.RangeLocks
 	t := DMLTable{Table: s.table, View: s.viewOf, First: len(d.out), Partitions: s.scan.Partitions}

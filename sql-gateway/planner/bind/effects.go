@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -178,9 +179,9 @@ func (b *builder) changesState(e *scalar.Expr) bool {
 		slices.ContainsFunc(e.Args, b.changesState)
 }
 
-// readsVariable reports whether e reads a user variable that the statement assigns.
+// readsVariable reports whether e reads a user variable that the statement assigns, or calls a subquery that may.
 func readsVariable(e *scalar.Expr) bool {
-	return e.Sig == tipb.ScalarFuncSig_GetVar || slices.ContainsFunc(e.Args, readsVariable)
+	return e.Sig == tipb.ScalarFuncSig_GetVar || e.Sig == expr.SigSubquery || slices.ContainsFunc(e.Args, readsVariable)
 }
 
 // isIndexed reports whether n reads one table, and one of its keys has all items of by.

@@ -44,6 +44,8 @@ type clause struct {
 	item         int // number of the select item, for errors
 	// query is the SELECT that the clause is one of; nil for other expressions.
 	query *selectBuilder
+	// args is set while a subquery that may run on demand is bound.
+	args *subqueryArgs
 }
 
 func (c *clause) build(node ast.ExprNode) (*scalar.Expr, error) {

@@ -46,6 +46,9 @@ func (c *clause) operand(node ast.ExprNode) (comparand, error) {
 	case *ast.RowExpr:
 		return c.rowOperand(n)
 	case *ast.SubqueryExpr:
+		if c.canRunOnDemand() && selectsOneValue(n) {
+			break
+		}
 		r, err := c.subquery(n)
 		if err != nil {
 			return comparand{}, err

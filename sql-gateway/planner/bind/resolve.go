@@ -51,8 +51,10 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 			}
 		}
 		if list != nil && cn.Table.L == "" && (own && late || !own && s.owner != nil) {
-			if e, err := list.find(cn, reader); e != nil || err != nil {
-				return e, err
+			if e, err := list.find(cn, reader); err != nil {
+				return nil, err
+			} else if e != nil {
+				return reader.throughAlias(e), nil
 			}
 		}
 		if ambiguous != nil {

@@ -137,7 +137,7 @@ func (q *selectBuilder) where() error {
 	if err != nil {
 		return err
 	}
-	q.node = logical.NewSelect(q.node, conds)
+	q.node = logical.NewSelect(q.node, q.b.inWrittenOrder(q.node, conds))
 	return nil
 }
 
@@ -295,7 +295,7 @@ func (q *selectBuilder) having() error {
 	if err := q.window.checkUse(conds); err != nil {
 		return err
 	}
-	q.node = logical.NewSelect(q.node, conds)
+	q.node = logical.NewSelect(q.node, q.b.inWrittenOrder(q.node, conds))
 	return nil
 }
 
@@ -572,7 +572,8 @@ func (b *builder) orderedBlock(r *rel, order *ast.OrderByClause, limit *ast.Limi
 	return r, err
 }
 
-// defaultOf is DEFAULT(col): the column's declared default where that is a constant.
+// defaultOf is DEFAULT(col): the column's declared default where that is a constant. A column of a view, a derived table or a CTE
+// has the default of the column that it copies.
 func (c *clause) defaultOf(n *ast.DefaultExpr) (*scalar.Expr, error) {
 	if n.Name == nil {
 		return nil, sqlerr.NotSupported("DEFAULT here")
@@ -585,21 +586,14 @@ func (c *clause) defaultOf(n *ast.DefaultExpr) (*scalar.Expr, error) {
 		if nm == nil {
 			continue
 		}
-		if len(s.sources) == 0 && nm.guard != nil && nm.guard.Innermost().Table.View == nil { // as for the row of rowClause
-			if tc := nm.guard.Innermost().Table.Column(nm.origName); tc != nil {
-				return c.columnDefault(tc)
-			}
+		table := nm.origin
+		if len(s.sources) == 0 && nm.guard != nil { // the row of rowClause
+			table = nm.guard.Innermost().Table
 		}
-		for _, src := range s.sources {
-			if src.scan == nil {
-				continue
-			}
-			for i, col := range src.cols {
-				if off := src.offsets[i]; col == nm.col && off >= 0 {
-					return c.columnDefault(src.table.Columns[off])
-				}
-			}
+		if table == nil || table.View != nil || table.Column(nm.origName) == nil { // a computed column
+			return nil, sqlerr.New(mysql.ErrNoDefaultForField, nm.label)
 		}
+		return c.columnDefault(table.Column(nm.origName))
 	}
 	return nil, sqlerr.New(mysql.ErrBadField, columnText(n.Name), c.where)
 }

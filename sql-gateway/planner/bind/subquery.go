@@ -18,35 +18,44 @@ import (
 
 // subquery builds the query of a subquery expression, which may refer to the clause's names.
 func (c *clause) subquery(node ast.ExprNode) (*rel, error) {
+	r, at, err := c.bindSubquery(node)
+	if err == nil {
+		c.warnOfEarlySubquery(node, r, at)
+	}
+	return r, err
+}
+
+// bindSubquery is subquery without warnings. It also returns the subquery's position.
+func (c *clause) bindSubquery(node ast.ExprNode) (*rel, position, error) {
 	sub, ok := astutil.Unparen(node).(*ast.SubqueryExpr)
 	if !ok {
-		return nil, sqlerr.NotSupported("%T as a subquery", node)
+		return nil, position{}, sqlerr.NotSupported("%T as a subquery", node)
 	}
 	owner, at := c.scope.owner, c.b.position
 	c.scope.owner, c.b.position = c, position{skippable: c.maySkip()}
 	defer func() { c.scope.owner, c.b.position = owner, at }()
 	r, err := c.b.query(sub.Query, c.scope, c.scope.ctes)
-	if err == nil {
-		c.warnOfEarlySubquery(sub, r, at)
-	}
 	if err == nil && hasHint(sub.Query, "no_decorrelate") {
 		if c.b.keeps == nil {
 			c.b.keeps = map[logical.Node]bool{}
 		}
 		c.b.keeps[r.node] = true
 	}
-	return r, err
+	return r, at, err
 }
 
 // isIndependent reports whether a query refers to nothing outside of it but results of other independent subqueries.
-func (b *builder) isIndependent(n logical.Node) bool {
+func (b *builder) isIndependent(n logical.Node) bool { return len(b.outerReferences(n)) == 0 }
+
+// outerReferences returns the columns of enclosing queries that n refers to.
+func (b *builder) outerReferences(n logical.Node) scalar.ColumnSet {
 	free := logical.FreeColumns(n)
 	for _, s := range b.scalars {
 		for _, c := range s.Out {
 			delete(free, c)
 		}
 	}
-	return len(free) == 0
+	return free
 }
 
 // scalar gives the single row of a subquery: constants, if it is independent, else columns of an apply under the clause's plan.
@@ -141,12 +150,15 @@ func (b *builder) enumAsText(e *scalar.Expr) (*scalar.Expr, error) {
 }
 
 func (c *clause) scalarSubquery(n *ast.SubqueryExpr) (*scalar.Expr, error) {
-	r, err := c.subquery(n)
+	r, args, err := c.valueSubquery(n)
 	if err != nil {
 		return nil, err
 	}
 	if len(r.cols) != 1 {
 		return nil, sqlerr.New(mysql.ErrOperandColumns, 1)
+	}
+	if args != nil {
+		return c.b.callSubquery(r, args, false)
 	}
 	if e := c.inlinedEffect(r); e != nil {
 		return c.b.enumAsText(e)
@@ -202,7 +214,9 @@ func (c *clause) conjunct(node ast.ExprNode) (joined bool, err error) {
 	}
 	switch n := node.(type) {
 	case *ast.ExistsSubqueryExpr:
-		return c.existsJoin(n, not != n.Not)
+		if !c.readsAssignment(n.Sel) {
+			return c.existsJoin(n, not != n.Not)
+		}
 	case *ast.PatternInExpr:
 		if n.Sel == nil {
 			return false, nil
@@ -282,15 +296,21 @@ func (c *clause) existsConst(r *rel) *scalar.Expr {
 
 func (c *clause) exists(n *ast.ExistsSubqueryExpr, not bool) (*scalar.Expr, error) {
 	c.b.ignoreStar(n)
-	r, err := c.subquery(n.Sel)
+	r, args, err := c.valueSubquery(n.Sel)
 	if err != nil {
 		return nil, err
 	}
 	c.b.lockFirstOnly(r.node)
 	var e *scalar.Expr
-	if c.b.isIndependent(r.node) {
+	switch {
+	case args != nil:
+		e, err = c.b.callSubquery(r, args, true)
+	case c.b.isIndependent(r.node):
 		e = c.existsConst(r)
-	} else if e, err = c.mark(logical.Join{Right: r.node}); err != nil {
+	default:
+		e, err = c.mark(logical.Join{Right: r.node})
+	}
+	if err != nil {
 		return nil, err
 	}
 	if not != n.Not {

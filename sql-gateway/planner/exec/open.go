@@ -107,6 +107,7 @@ func (q *Query) opener(ctx context.Context, rt Runtime, stats *RunStats) *opener
 	}
 	if len(q.Scalars) > 0 {
 		o.binds = map[*scalar.Column]*scalar.Expr{}
+		o.serveSubqueries()
 	}
 	if q.compiled == nil && !env.Expr.Enabled(optimization.SizeThresholds) {
 		q.compiled = q.Compile() // without waiting for a second execution
@@ -145,9 +146,12 @@ func (o *opener) openRoot(q *Query) (executor.Operator, error) {
 	return &restoringOp{op, o.deferred}, nil
 }
 
-// scalars runs the scalar subqueries.
+// scalars runs the scalar subqueries, except those that run on demand.
 func (o *opener) scalars(q *Query) error {
 	for _, s := range q.Scalars {
+		if s.OnDemand {
+			continue
+		}
 		if err := o.scalar(s); err != nil {
 			if err = o.deferScalar(s, err); err != nil {
 				return err

@@ -38,4 +38,10 @@ type ScalarSubquery struct {
 	Exists bool             // Out[0] is 1 or 0
 	// Deferred is set if an error of the subquery is raised only when an expression evaluates the result.
 	Deferred bool
+	// OnDemand is set if the subquery runs whenever an expression calls it, instead of before the query; see scalar.SubqueryCall.
+	// Params are then the outer references that the arguments bind, and Out only names the subquery.
+	OnDemand bool
+	Params   []*scalar.Column
+	// Repeatable means that equal arguments give equal results, without side effects.
+	Repeatable bool
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/executor/expr"
 )
 
 // HasEffect reports whether e has a side effect, or reads state that the statement changes while it runs. Examples are user
@@ -15,7 +17,7 @@ func (e *Expr) HasEffect() bool {
 		switch {
 		case x.Kind != KindFunc:
 		case x.Sig == tipb.ScalarFuncSig_GetVar, x.Sig == tipb.ScalarFuncSig_SetVar,
-			x.Sig == tipb.ScalarFuncSig_Lock, x.Sig == tipb.ScalarFuncSig_GetParamString:
+			x.Sig == tipb.ScalarFuncSig_Lock, x.Sig == tipb.ScalarFuncSig_GetParamString, x.Sig == expr.SigSubquery:
 			found = true
 		}
 		return !found
@@ -59,6 +61,17 @@ func (b *Builder) AssignVar(name string, e *Expr) (*Expr, error) {
 		return nil, err
 	}
 	return AsVariable(call), nil
+}
+
+// SubqueryCall builds the call of a subquery that runs on demand, by its position among the statement's scalar subqueries. result
+// is its column, and args are the values of its outer references.
+func (b *Builder) SubqueryCall(number int, result *Column, args []*Expr) (*Expr, error) {
+	b.Acts = true
+	call, err := b.volatileCall(expr.SigSubquery, "subquery", result.Type, append([]*Expr{IntConst(int64(number))}, args...)...)
+	if err == nil {
+		call.Coercion, call.Yields = Ref(result).Coercion, Ref(result).Yields
+	}
+	return call, err
 }
 
 // SessionCall builds a call of a function that has a side effect on the session or the server. It is evaluated for each row.
