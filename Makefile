@@ -46,7 +46,7 @@ RACE      = -race -tags pebblegozstd -gcflags='all=-dwarf=false -l'
 SIM       = $(GO) test -count 1 -timeout 24h -run '$(TESTS)' $(if $(SEED),-v)
 OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 20s -rounds 3
 # The tests of tests/judge whose oracle is MySQL 8.4.
-OF_MODE   = TestSources|TestVariablesOfLoadData
+OF_MODE   = TestSources|TestVariablesOfLoadData|TestMySQLMode
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
 export CGO_ENABLED ?= 0

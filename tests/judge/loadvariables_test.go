@@ -32,7 +32,7 @@ func TestVariablesOfLoadData(t *testing.T) {
 			}
 			mysql.RegisterReaderHandler("variables", func() io.Reader { return strings.NewReader(file.String()) })
 			o.run("TRUNCATE TABLE t", "LOAD DATA LOCAL INFILE 'Reader::variables' INTO TABLE t (id, @v) "+c.set)
-			want := observation{Value: fmt.Sprintf(`"E\u00c9%d"`, c.rows-1), Type: "text", Collation: "utf8mb4_unicode_ci", Coercibility: 2}
+			want := evaluation{Value: fmt.Sprintf(`"E\u00c9%d"`, c.rows-1), Type: "text", Collation: "utf8mb4_unicode_ci", Coercibility: 2}
 			require.Equal(t, want, o.query("SELECT "+observed("@v")), s.name)
 			require.Equal(t, fmt.Sprintf(`"%d"`, c.matches), o.query("SELECT COUNT(*), '', 0 FROM t WHERE active").Value, s.name)
 		}

@@ -25,7 +25,7 @@ import (
 type sourceCase struct {
 	Source string `json:"source"`
 	Expr   string `json:"expr"` // with the literal of the argument in braces
-	observation
+	evaluation
 }
 
 // programCalls is the number of calls in one procedure or trigger.
@@ -113,7 +113,7 @@ func TestRecordedSources(t *testing.T) {
 // sourceDifference is a case in which the servers disagree.
 type sourceDifference struct {
 	source, expr string
-	ours, oracle observation
+	ours, oracle evaluation
 }
 
 // compareSources checks the cases of all other sources. It skips an expression if the servers already disagree on its value or type
@@ -123,7 +123,7 @@ func compareSources(t *testing.T, ours, oracle []sourceCase) {
 	skipped, counts, compared := map[string]bool{}, map[string]int{}, 0
 	for i, want := range oracle {
 		require.Equal(t, want.Expr, ours[i].Expr, "record the answers again")
-		d := sourceDifference{want.Source, want.Expr, ours[i].observation, want.observation}
+		d := sourceDifference{want.Source, want.Expr, ours[i].evaluation, want.evaluation}
 		if d.source == sources[0].name && (!d.sameValue() || d.ours.Type != d.oracle.Type) {
 			skipped[d.expr] = true
 		}

@@ -20,8 +20,8 @@ type source struct {
 	name string
 	// classes are those of the values that can come this way; "" means all.
 	classes string
-	// observe evaluates the calls, and returns one observation for each.
-	observe func(o *observer, calls []corner.Call) []observation
+	// observe evaluates the calls, and returns the answer for each.
+	observe func(o *observer, calls []corner.Call) []evaluation
 }
 
 // sources begins with the column, from which the others are expected to differ in the same way on both servers.
@@ -48,8 +48,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// observation is the answer of a server for one expression.
-type observation struct {
+// evaluation is the answer of a server for one expression.
+type evaluation struct {
 	Failed       bool   `json:"failed,omitempty"`
 	Value        string `json:"value,omitempty"` // in Go's quotes; "" is NULL
 	Type         string `json:"type,omitempty"`  // see typeClass; "" in a trigger, which returns no columns
@@ -85,16 +85,16 @@ func (o *observer) run(statements ...string) {
 func observed(e string) string { return fmt.Sprintf("%s, COLLATION(%[1]s), COERCIBILITY(%[1]s)", e) }
 
 // query runs a statement that returns the columns of observed.
-func (o *observer) query(text string, args ...any) observation {
+func (o *observer) query(text string, args ...any) evaluation {
 	out, err := o.scan(text, args)
 	if _, refused := errors.AsType[*mysql.MySQLError](err); refused {
-		return observation{Failed: true}
+		return evaluation{Failed: true}
 	}
 	require.NoError(o.t, err, "%s: %s", o.name, text)
 	return out
 }
 
-func (o *observer) scan(text string, args []any) (out observation, _ error) {
+func (o *observer) scan(text string, args []any) (out evaluation, _ error) {
 	rows, err := o.conn.QueryContext(o.t.Context(), text, args...)
 	if err != nil {
 		return out, err
@@ -136,7 +136,7 @@ func typeClass(name string) string {
 	return strings.ToLower(name)
 }
 
-func each(calls []corner.Call, observe func(int, corner.Call) observation) (out []observation) {
+func each(calls []corner.Call, observe func(int, corner.Call) evaluation) (out []evaluation) {
 	for i, c := range calls {
 		out = append(out, observe(i, c))
 	}
@@ -144,19 +144,19 @@ func each(calls []corner.Call, observe func(int, corner.Call) observation) (out 
 }
 
 // inQuery writes the argument into the text of a query, which also reads table unless that is "".
-func inQuery(table string, argument func(corner.Value) string) func(*observer, []corner.Call) []observation {
+func inQuery(table string, argument func(corner.Value) string) func(*observer, []corner.Call) []evaluation {
 	from := strings.TrimSuffix(" FROM peers, "+table, ", ")
-	return func(o *observer, calls []corner.Call) []observation {
-		return each(calls, func(_ int, c corner.Call) observation {
+	return func(o *observer, calls []corner.Call) []evaluation {
+		return each(calls, func(_ int, c corner.Call) evaluation {
 			return o.query("SELECT " + observed(c.With(argument(c.Argument))) + from)
 		})
 	}
 }
 
 // asParameter passes the argument in the binary protocol.
-func asParameter(argument func(corner.Value) any) func(*observer, []corner.Call) []observation {
-	return func(o *observer, calls []corner.Call) []observation {
-		return each(calls, func(_ int, c corner.Call) observation {
+func asParameter(argument func(corner.Value) any) func(*observer, []corner.Call) []evaluation {
+	return func(o *observer, calls []corner.Call) []evaluation {
+		return each(calls, func(_ int, c corner.Call) evaluation {
 			v := argument(c.Argument)
 			return o.query("SELECT "+observed(c.With("?"))+" FROM peers", v, v, v)
 		})
@@ -164,8 +164,8 @@ func asParameter(argument func(corner.Value) any) func(*observer, []corner.Call)
 }
 
 // inExecute covers the decimal and binary parameters, which the driver cannot send.
-func inExecute(o *observer, calls []corner.Call) []observation {
-	return each(calls, func(_ int, c corner.Call) observation {
+func inExecute(o *observer, calls []corner.Call) []evaluation {
+	return each(calls, func(_ int, c corner.Call) evaluation {
 		text := strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace("SELECT " + observed(c.With("?")) + " FROM peers")
 		if prepared := o.query("PREPARE p FROM '" + text + "'"); prepared.Failed {
 			return prepared
@@ -184,8 +184,8 @@ func branches(calls []corner.Call, statement func(corner.Call) string) string {
 }
 
 // inProcedure passes the argument in a variable, whose value is read from the table of arguments.
-func inProcedure(value func(corner.Value) string) func(*observer, []corner.Call) []observation {
-	return func(o *observer, calls []corner.Call) []observation {
+func inProcedure(value func(corner.Value) string) func(*observer, []corner.Call) []evaluation {
+	return func(o *observer, calls []corner.Call) []evaluation {
 		var declarations, names, values []string
 		for _, v := range corner.Arguments {
 			name := "p" + v.Column()
@@ -198,7 +198,7 @@ func inProcedure(value func(corner.Value) string) func(*observer, []corner.Call)
 		o.run("DROP PROCEDURE IF EXISTS observe")
 		o.run(fmt.Sprintf("CREATE PROCEDURE observe() BEGIN %s SELECT %s INTO %s FROM arguments; %s END",
 			strings.Join(declarations, " "), strings.Join(values, ", "), strings.Join(names, ", "), body))
-		return each(calls, func(i int, _ corner.Call) observation {
+		return each(calls, func(i int, _ corner.Call) evaluation {
 			o.run(fmt.Sprint("SET @n = ", i))
 			return o.query("CALL observe()")
 		})
@@ -206,14 +206,14 @@ func inProcedure(value func(corner.Value) string) func(*observer, []corner.Call)
 }
 
 // inTrigger passes the argument as a column of NEW. The trigger leaves the result as text in a variable.
-func inTrigger(o *observer, calls []corner.Call) []observation {
+func inTrigger(o *observer, calls []corner.Call) []evaluation {
 	body := branches(calls, func(c corner.Call) string {
 		return fmt.Sprintf("SELECT CONCAT(%s), COLLATION(%[1]s), COERCIBILITY(%[1]s) INTO @value, @collation, @coercibility FROM peers",
 			c.With("NEW."+c.Argument.Column()))
 	})
 	o.run("DROP TRIGGER IF EXISTS observe", "SET sql_mode = ''", // so that warnings do not fail the INSERT
 		"CREATE TRIGGER observe AFTER INSERT ON inserted FOR EACH ROW BEGIN "+body+" END", "SET sql_mode = '"+strictMode+"'")
-	return each(calls, func(i int, _ corner.Call) observation {
+	return each(calls, func(i int, _ corner.Call) evaluation {
 		o.run(fmt.Sprint("SET @n = ", i), "BEGIN")
 		defer o.run("ROLLBACK")
 		if insert := o.query("INSERT INTO inserted SELECT * FROM arguments"); insert.Failed {

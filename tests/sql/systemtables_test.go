@@ -40,7 +40,7 @@ var exemptions = map[string]string{
 	"they describe the internals of InnoDB": "information_schema innodb_buffer_* innodb_cached_indexes innodb_columns " +
 		"innodb_datafiles innodb_fields innodb_foreign* innodb_ft_* innodb_indexes innodb_session_temp_tablespaces innodb_tables " +
 		"innodb_tablespaces_brief innodb_tablestats innodb_temp_table_info innodb_virtual",
-	"there is no catalog of reference systems": "information_schema st_spatial_reference_systems st_units_of_measure",
+	"no function takes a unit": "information_schema st_units_of_measure",
 	"a dump of all databases may have created tables of these names": "mysql component engine_cost *_log gtid_executed " +
 		"help_* innodb_*_stats ndb_binlog_index password_history plugin proxies_priv replication_* server* slave_* time_zone*",
 	"stages, transactions and errors are not recorded": "performance_schema events_stages_* events_transactions_* events_errors_*",

@@ -339,7 +339,7 @@ func columns(src *scope) []Row {
 
 func geometryColumns(src *scope) (rows []Row) {
 	src.eachTable(true, func(t *schema.Table) {
-		for _, c := range t.Named() {
+		for _, c := range src.Columns(t) {
 			if _, visible := PrivilegesOn(src.Access(), t, c); !visible || !column.IsGeometry(c.Type) {
 				continue
 			}
