@@ -48,6 +48,7 @@ type planSettings struct {
 	sources    bool // see bind.Context.LocksSources
 	stored     bool
 	markers    int
+	markerKind scalar.MarkerKind // a prepared statement and extracted literals may have the same text
 	expr       expr.Settings
 	views      uint64 // see bind.Views.Generation
 	outline    *schema.Outline
@@ -55,7 +56,7 @@ type planSettings struct {
 
 func settingsOf(ctx *bind.Context) planSettings {
 	s := planSettings{db: ctx.DB, keepsLocks: ctx.KeepsLocks, locksReads: ctx.LocksReads, stored: ctx.Stored, markers: len(ctx.Params)}
-	s.rangeLocks, s.sources = ctx.RangeLocks, ctx.LocksSources
+	s.rangeLocks, s.sources, s.markerKind = ctx.RangeLocks, ctx.LocksSources, ctx.Markers
 	if ctx.Views != nil {
 		s.views = ctx.Views.Generation()
 	}
