@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
@@ -78,7 +79,7 @@ func (c schemaChange) SetDB(name string) { c.s.setDB(name) }
 func (c schemaChange) Plan(query ast.ResultSetNode, star func(*ast.WildCardField, []*ast.ColumnName)) (*planner.Plan, error) {
 	e := c.s.newExecution(c.ctx, c.statement, c.m, nil, 1)
 	with := e.planContext()
-	with.Star = star
+	with.Star, with.DeclaresColumns = star, star == nil && c.s.vars.Compatibility() == compat.MySQL
 	p, err := e.optimize(with, query)
 	if err != nil {
 		return nil, cmp.Or(e.variableErr, err)
@@ -89,6 +90,7 @@ func (c schemaChange) Plan(query ast.ResultSetNode, star func(*ast.WildCardField
 // Insert implements ddl.Session.
 func (c schemaChange) Insert(i ddl.Insert) (wire.OK, error) {
 	st := &statement{node: i.InsertStmt, text: c.text, params: c.params, effect: effect.WritesRows}
+	st.prepared, st.inProgram = c.prepared, c.inProgram // for the types of the markers
 	e := c.s.newExecution(c.ctx, st, c.m, c.w, c.attempt)
 	e.unlisted, e.fillsNewTable = i.Unlisted, i.Unpublished
 	if i.KeepZero {

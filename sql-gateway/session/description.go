@@ -85,7 +85,7 @@ func (d *description) validFor(ctx context.Context, s *Session) bool {
 	if d.plan == nil {
 		return true
 	}
-	st := &statement{params: placeholders(d.markers, d.limits)}
+	st := &statement{params: placeholders(d.markers, d.limits), prepared: true}
 	p, _, err := s.newExecution(ctx, st, new(measurement), nil, 1).firstValidPlan([]cachedPlan{{Reusable: d.plan}}, nil)
 	if !s.txn.Underway() {
 		s.txn.Rollback()

@@ -75,6 +75,15 @@ func (j *jsonFile) takesAsFeature(row []byte) bool {
 		json.Unmarshal(withoutNonFinite(row), &members) == nil && members.Type == "Feature" && members.Geometry != nil
 }
 
+// hasOnlyOwnID reports whether a feature has an id, and no property of that name.
+func hasOnlyOwnID(row []byte) bool {
+	var feature struct {
+		ID         json.RawMessage
+		Properties struct{ ID json.RawMessage }
+	}
+	return json.Unmarshal(withoutNonFinite(row), &feature) == nil && feature.ID != nil && feature.Properties.ID == nil
+}
+
 // flattenFeature returns an object that has the columns of the feature in a valid record.
 func (j *jsonFile) flattenFeature(r *record) ([]byte, error) {
 	members := make(map[string][]byte)
@@ -99,15 +108,17 @@ func (j *jsonFile) flattenFeature(r *record) ([]byte, error) {
 		return append(append(append(value.AppendJSONQuoted(dst, []byte(key)), ':'), member...), ',')
 	}
 	var rest []byte
-	idName := "id"
+	idName := "feature_id"
+	if j.ownIDs {
+		idName = "id"
+	}
 	err = eachMember(properties, func(key, member []byte) error {
-		name := string(key)
-		if bytes.EqualFold(key, []byte(j.shapeName)) {
+		name, isID := string(key), bytes.EqualFold(key, []byte("id"))
+		switch {
+		case isID && bytes.Equal(member, id): // one column suffices
+			id = nil
+		case isID && j.ownIDs, bytes.EqualFold(key, []byte(j.shapeName)):
 			name = propertiesMember + "." + name
-		} else if bytes.EqualFold(key, []byte("id")) {
-			if idName = "feature_id"; bytes.Equal(member, id) {
-				id = nil
-			}
 		}
 		rest = appendMember(rest, name, member)
 		return nil

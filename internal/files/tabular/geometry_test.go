@@ -123,6 +123,12 @@ func TestGeoJSON(t *testing.T) {
 		text:    collection("", strings.Replace(feature, `"name":"a"`, `"id":8,"geometry":9`, 1)),
 		columns: "feature_id INT, id INT, properties.geometry INT, geometry GEOMETRY SRID 4326", rows: "7|8|9|4326;POINT(1 2)",
 	}, {
+		text:    collection("", strings.Replace(feature, `"name":"a"`, `"id":8`, 1), strings.Replace(feature, `"name":"a"`, ``, 1)),
+		columns: "feature_id INT, id INT, geometry GEOMETRY SRID 4326", rows: "7|8|4326;POINT(1 2)|7|NULL|4326;POINT(1 2)",
+	}, {
+		text:    collection("", strings.Replace(feature, `"name":"a"`, ``, 1), strings.Replace(feature, `"name":"a"`, `"id":8`, 1)),
+		columns: "id INT, geometry GEOMETRY SRID 4326, properties.id INT", rows: "7|4326;POINT(1 2)|NULL|7|4326;POINT(1 2)|8",
+	}, {
 		text:    collection("", strings.Replace(feature, "1,2", "1,2,3", 1)),
 		columns: "id INT, name VARCHAR(255), geometry JSON", rows: `7|a|{"type":"Point","coordinates":[1,2,3]}`, warning: "not GEOMETRY",
 	}, {

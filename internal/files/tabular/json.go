@@ -47,6 +47,8 @@ type jsonFile struct {
 	// shapeName is the name of the column of geometries if the rows are GeoJSON features, and otherwise empty.
 	shapeName string
 	crs       []byte // the member of a FeatureCollection
+	// ownIDs is set if the column id has the ids of the features, and not their properties of that name. The first feature decides.
+	ownIDs bool
 }
 
 func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
@@ -67,6 +69,7 @@ func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
 		if r.omitted != "" {
 			return nil
 		}
+		j.ownIDs = hasOnlyOwnID(r.raw)
 		if l.keyed = r.raw[0] != '['; j.shapeName == "" && j.takesAsFeature(r.raw) {
 			return cmp.Or(j.readFeatures(), errEnough)
 		}

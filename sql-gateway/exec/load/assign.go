@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -27,15 +28,19 @@ type loadAssigner struct {
 	names   []string             // of vars
 	text    scalar.TextCollation // of vars
 	varType *tipb.FieldType
-	set     []loadAssignment
-	group   loadGroup
-	kept    map[int]bool // stored generated columns that the statement supplies; see keepStored
+	// inSession marks the variables that SET assigns too. They are read from the session, which then gets the fields of each record.
+	inSession []bool
+	set       []loadAssignment
+	group     loadGroup
+	kept      map[int]bool // stored generated columns that the statement supplies; see keepStored
 }
 
 type loadAssignment struct {
 	column int
 	def    *ast.DefaultExpr // instead of value
 	value  *dml.Expr
+	// rebind, if not nil, replaces value for each record, because that reads a variable which changes.
+	rebind func() (*dml.Expr, error)
 	// copied is the variable whose text the column gets, -1 for other values. emptied: it gets NULL where that is empty.
 	copied  int
 	emptied bool
@@ -88,13 +93,15 @@ func (a *loadAssigner) publish(session expr.Session) {
 }
 
 // compile translates the clause, of which columns are the targets.
-func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, clause []*ast.Assignment, columns []int) error {
+func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, stmt *ast.LoadDataStmt, columns []int) error {
+	clause := stmt.ColumnAssignments
 	if len(clause) == 0 {
 		return nil
 	}
 	a.table, a.builder = table, builder
 	var variables []logical.Field
 	for _, name := range a.names {
+		a.inSession = append(a.inSession, bind.AssignsVariable(stmt, name[1:]))
 		variables = append(variables, logical.Field{Name: name, Type: a.varType, Yields: a.text.Yields})
 	}
 	for i, item := range clause {
@@ -120,9 +127,27 @@ func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, clause
 			}
 			ft := next.value.Type
 			next.isText = ft.Tp == column.TypeVarString && ft.Charset == "utf8mb4"
-			next.grouped = next.copied < 0 && a.group.addInputs(next.value, len(table.Fields))
+			if err := a.followVariables(&next, node, stmt); err != nil {
+				return err
+			}
+			next.grouped = next.copied < 0 && next.rebind == nil && a.group.addInputs(next.value, len(table.Fields))
 		}
 		a.set = append(a.set, next)
+	}
+	return nil
+}
+
+// followVariables makes s see what the statement assigns to the variables that its expression, node, reads.
+func (a *loadAssigner) followVariables(s *loadAssignment, node ast.ExprNode, stmt *ast.LoadDataStmt) error {
+	readsField := astutil.Contains(node, func(v *ast.VariableExpr) bool {
+		return !v.IsSystem && v.Value == nil && slices.Contains(a.names, "@"+strings.ToLower(v.Name))
+	})
+	switch {
+	case !readsField && !bind.ReadsAssigned(node, stmt):
+	case s.value.Plain == nil:
+		return notSupported("a subquery in SET of LOAD DATA beside a variable that the statement assigns")
+	default:
+		s.rebind, s.isText = a.builder.Rebinder(node, a.table.Fields[s.column].Type), false
 	}
 	return nil
 }
@@ -159,7 +184,9 @@ func (a *loadAssigner) copyOf(e ast.ExprNode) int {
 	switch v := e.(type) {
 	case *ast.VariableExpr:
 		if !v.IsSystem && v.Value == nil {
-			return slices.Index(a.names, "@"+strings.ToLower(v.Name))
+			if i := slices.Index(a.names, "@"+strings.ToLower(v.Name)); i >= 0 && !a.inSession[i] {
+				return i
+			}
 		}
 	case *ast.ColumnNameExpr: // the loader of another part has been here, see variableToColumn
 		return slices.Index(a.names, v.Name.Name.L)
@@ -198,7 +225,7 @@ func hasLetter(text []byte) bool {
 // independent reports whether the rows of a part of the file can be made without those before them.
 func (a *loadAssigner) independent() bool {
 	return !slices.ContainsFunc(a.set, func(s loadAssignment) bool {
-		return s.copied < 0 && s.def == nil && !isOwn(s.value)
+		return s.rebind != nil || s.copied < 0 && s.def == nil && !isOwn(s.value)
 	})
 }
 
@@ -221,6 +248,12 @@ func (a *loadAssigner) runOne(r []datum.Datum, s *loadAssignment) error {
 	}
 	if s.values != nil {
 		return a.assign(r, s, a.group.value(s))
+	}
+	if s.rebind != nil {
+		var err error
+		if s.value, err = s.rebind(); err != nil {
+			return err
+		}
 	}
 	d, err := s.value.Eval(r, a.vars)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -107,7 +108,7 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	if err != nil {
 		return nil, err
 	}
-	lenient := loadHandling(stmt) == ast.OnDuplicateKeyHandlingIgnore || stmt.FileLocRef == ast.FileLocClient
+	lenient := loadHandling(stmt) == ast.OnDuplicateKeyHandlingIgnore || stmt.FileLocRef == ast.FileLocClient && !inMySQLMode(env)
 	if lenient {
 		env.Relax()
 	}
@@ -123,7 +124,7 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	if err := l.assign.setCollation(env.Plan.Vars, stmt.Charset); err != nil {
 		return nil, err
 	}
-	if err := l.assign.compile(table, l.builder, stmt.ColumnAssignments, assigned); err != nil {
+	if err := l.assign.compile(table, l.builder, stmt, assigned); err != nil {
 		return nil, err
 	}
 	format, err := loadFormatOf(stmt.FieldsInfo, stmt.LinesInfo, len(l.into))
@@ -135,6 +136,14 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	}
 	l.scan = newLoadScanner(l.text, format)
 	return l, nil
+}
+
+func inMySQLMode(env *dml.Env) bool {
+	if env.Plan.Vars == nil {
+		return false
+	}
+	mode, _ := env.Plan.Vars.SysVar(compat.Variable, false)
+	return compat.Of(mode) == compat.MySQL
 }
 
 func loadHandling(stmt *ast.LoadDataStmt) ast.OnDuplicateKeyHandlingType {
@@ -235,7 +244,7 @@ func (l *loader) full() bool {
 // flush writes the loader's own chunk and empties it.
 func (l *loader) flush(ctx context.Context, end bool) error {
 	rows := l.rows
-	if len(rows) > 0 {
+	if len(rows) > 0 && !l.publishesEach() {
 		l.assign.publish(l.env.Plan.Expr.Session)
 	}
 	l.rows, l.slab = l.rows[:0], l.slab[:0]
@@ -303,10 +312,15 @@ func (l *loader) record(fields []loadField) error {
 			return err
 		}
 	}
-	if l.env.RowByRow { // stored functions may read the variables
+	if l.publishesEach() {
 		l.assign.publish(l.env.Plan.Expr.Session)
 	}
 	return l.assign.run(r)
+}
+
+// publishesEach reports whether the session needs the fields of each record before SET, for that clause or for stored functions.
+func (l *loader) publishesEach() bool {
+	return l.env.RowByRow || slices.Contains(l.assign.inSession, true)
 }
 
 // hasExcess reports whether a record has too many fields. A separator at the end of the line does not count.

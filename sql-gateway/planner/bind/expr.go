@@ -243,8 +243,11 @@ func (b *builder) param(p *test_driver.ParamMarkerExpr) (*scalar.Expr, error) {
 		ft = b.ctx.ParamTypes[p.Order]
 	}
 	e := b.Marker(b.ctx.Markers, p.Order, d, ft)
-	if at := b.ctx.PlaceType(p.Order); at != nil && !b.ctx.places[p.Order].assigned {
+	switch at := b.ctx.PlaceType(p.Order); {
+	case at != nil && !b.ctx.places[p.Order].assigned:
 		return b.InPlace(e, at)
+	case b.ctx.Markers == scalar.ClientMarkers:
+		return b.anyValue(e, parameterLength)
 	}
 	return e, nil
 }

@@ -77,6 +77,9 @@ func ReadsAssigned(part, stmt ast.Node) bool {
 	return u.reads != nil && u.readsFrom(usesOf(stmt))
 }
 
+// AssignsVariable reports whether n assigns the user variable with the given name in lower case.
+func AssignsVariable(n ast.Node, name string) bool { return usesOf(n).writes[name] > 0 }
+
 func (u *variableUses) add(name string, assigns bool) {
 	counts := &u.reads
 	if assigns {

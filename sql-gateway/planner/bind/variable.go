@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -34,7 +35,30 @@ func (c *clause) userVariable(n *ast.VariableExpr) (*scalar.Expr, error) {
 		return c.b.ReadVar(name, c.b.varType(name))
 	}
 	e := c.b.FromSession(func(b *scalar.Builder, vars scalar.Vars) *scalar.Expr { return b.ConstOf(vars.UserVar(name)) })
+	e, err := c.b.anyValue(e, column.UnspecifiedLength)
+	if err != nil {
+		return nil, err
+	}
 	return scalar.AsVariable(e), nil
+}
+
+// parameterLength is the length that MySQL declares for a text parameter.
+const parameterLength = 16383
+
+// anyValue gives a user variable or a parameter a type that holds other values too, if a column is declared by it. length is the
+// least one of a string.
+func (b *builder) anyValue(e *scalar.Expr, length int) (*scalar.Expr, error) {
+	class := scalar.EvalOf(e.Type)
+	switch {
+	case !b.ctx.DeclaresColumns || e.IsNull() || class > scalar.EvalString || column.IsVector(e.Type) || column.IsGeometry(e.Type):
+		return e, nil
+	case class == scalar.EvalString && length >= 0:
+		return b.Cast(e, scalar.StringType(max(length, scalar.DisplayLen(e.Type)), e.Type))
+	case class == scalar.EvalDecimal:
+		precision, scale := scalar.DecimalShape(e.Type)
+		return b.Cast(e, scalar.DecimalType(column.MaxPrecision, column.MaxPrecision-(precision-scale)))
+	}
+	return b.Cast(e, b.varClass(e.Type))
 }
 
 func (c *clause) variable(n *ast.VariableExpr) (*scalar.Expr, error) {

@@ -85,6 +85,8 @@ func (b *Builder) InPlace(e *Expr, place *tipb.FieldType) (*Expr, error) {
 	class := EvalOf(place)
 	var read func(b *Builder, e *Expr) *Expr
 	switch {
+	case class == EvalString && EvalOf(e.Type) == EvalString && e.Type.Charset == place.Charset:
+		return recollate(e, place), nil // FIELD compares in the collation of its first argument
 	case class == EvalString || class == EvalJSON || place.Tp == column.TypeNull:
 		return e, nil
 	case e.IsNull():
