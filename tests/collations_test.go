@@ -27,6 +27,7 @@ var collationExceptions = []string{
 	"planner/bind.definition",       // an expression without a recorded collation is utf8mb4_bin: a stored format
 	"planner/bind.exprCollation",    // the same
 	"exec/ddl.collationOverride",    // the default of a table's or a column's character set
+	"exec/ddl.recollateSystemText",  // the same, for a column that copies one of a system table
 	"exec/show.bindings",            // a constant column of TiDB's
 	"session.ResultCollation",       // the encoding of results
 }

@@ -13,7 +13,7 @@ import (
 func TestTable(t *testing.T) {
 	names := Names(0, Latest())
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(names))), len(table))
-	for v, count := range map[Version]int{2: 22, 3: 6, 4: 6, 5: 8, 6: 13, 7: 6} {
+	for v, count := range map[Version]int{2: 22, 3: 6, 4: 6, 5: 8, 6: 13, 7: 7} {
 		require.Len(t, Names(v-1, v), count, "version %s", v)
 	}
 }

@@ -66,6 +66,7 @@ var (
 	RangeLocks      = since(7, "range locks")
 	BackupTimelines = since(7, "timelines of backups")
 	LeasedLocks     = since(7, "locks that end with the lease of their gateway")
+	ViewCollations  = since(7, "the collations of queries in materialized views")
 	StrictFunctions = since(7, "strict evaluation of stored functions in stores")
 	OptionalRevokes = since(7, "REVOKE IF EXISTS and IGNORE UNKNOWN USER in stored programs")
 

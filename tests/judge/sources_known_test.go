@@ -42,7 +42,8 @@ var knownOfSources = []knownOfSource{
 	}},
 	{"collation of converted values", func(d sourceDifference) bool {
 		return d.onlyCollation() && (d.has(`user variable`, `\{(`+numericValue+`|`+temporalValue+`)`) ||
-			d.oracle.Collation == "latin1_swedish_ci" || d.has(``, `DATE_FORMAT|INSERT\(.*`+temporalValue) || d.has(`NULL`, `COALESCE|IF|CASE `))
+			d.oracle.Collation == "latin1_swedish_ci" || d.has(``, `DATE_FORMAT|INSERT\(.*`+temporalValue) ||
+			d.has(`NULL`, `COALESCE|IF|CASE `))
 	}},
 	{"digits of parameters and user variables", func(d sourceDifference) bool {
 		return d.has(`parameter|user variable`, ` / `) && d.within(1e-3) || d.has(`double`, `^FORMAT\(`) ||

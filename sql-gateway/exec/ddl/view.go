@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
@@ -50,6 +51,7 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 		return schema.NewError(mysql.ErrViewNonupdCheck, db, name)
 	}
 	if stmt.Materialized {
+		def.Materialized.QueryCollations = s.Catalog.Features().Active(feature.ViewCollations)
 		v, err := s.Views.Compile(&schema.Table{DB: db, Name: name, View: def}, s.Catalog.Current())
 		if err != nil {
 			return err

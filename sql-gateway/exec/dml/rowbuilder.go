@@ -64,8 +64,8 @@ func (b *RowBuilder) Compile(node ast.ExprNode, extra []logical.Field) (*Expr, e
 	return &Expr{Type: e.ft, Plain: e.plain, compiled: e}, nil
 }
 
-// Rebinder returns a function that compiles node again with the current values of variables. Compile must have been called for node,
-// which has no subquery. A result is valid until the next call.
+// Rebinder returns a function that compiles node again with the current values of variables. Compile must have been called for
+// node, which has no subquery. A result is valid until the next call.
 func (b *RowBuilder) Rebinder(node ast.ExprNode, to *tipb.FieldType) func() (*Expr, error) {
 	rebind := b.eval.rebinder(node, to)
 	return func() (*Expr, error) {

@@ -6,6 +6,8 @@ type Materialization struct {
 	Settings []Setting `json:"settings"`
 	// Extended is set if the query has a construct that release 0.5.0 cannot maintain.
 	Extended bool `json:"extended,omitempty"`
+	// QueryCollations is set if text gets its collations as in a query. Otherwise the rules of release 0.6.0 apply.
+	QueryCollations bool `json:"query_collations,omitempty"`
 }
 
 // Setting is the value of a system variable.

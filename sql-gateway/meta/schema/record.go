@@ -60,6 +60,7 @@ var properties = []property{
 	{feature: feature.VectorColumns, has: (*Table).HasVectorColumn},
 	{feature: feature.MaterializedViews, has: (*Table).IsMaterialized},
 	{feature: feature.ExtendedViews, has: func(t *Table) bool { return t.IsMaterialized() && t.View.Materialized.Extended }},
+	{feature: feature.ViewCollations, has: func(t *Table) bool { return t.IsMaterialized() && t.View.Materialized.QueryCollations }},
 	{feature: feature.SpatialTypes, has: (*Table).usesSpatial},
 	{feature: feature.SpatialOperations, has: func(t *Table) bool { return t.callsSpatial(feature.SpatialOperations) }},
 }

@@ -57,7 +57,7 @@ func Definition(ctx *Context, view *schema.Table) (*Bound, error) {
 func (b *builder) definition(view *schema.Table, query ast.ResultSetNode) (*rel, error) {
 	full, in, frozen := b.fullGroupBy, b.materializing, b.Frozen
 	defer func() { b.fullGroupBy, b.materializing, b.Frozen = full, in, frozen }()
-	b.materializing, b.Frozen = true, true
+	b.materializing, b.Frozen = true, !view.View.Materialized.QueryCollations
 	b.fullGroupBy = false // it was checked under the definition's SQL mode
 	r, err := b.query(query, nil, nil)
 	if err != nil {

@@ -47,8 +47,8 @@ const (
 type TextSettings struct {
 	Connection *tipb.FieldType
 	Vars       Vars // may be nil
-	// Frozen selects the rules of release 0.6.0, by which the values and index entries of tables and materialized views are stored.
-	// They must never change.
+	// Frozen selects the rules of release 0.6.0, by which the values and index entries of tables, and older materialized views,
+	// are stored. They must never change.
 	Frozen bool
 }
 
