@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -108,7 +109,8 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	if err != nil {
 		return nil, err
 	}
-	lenient := loadHandling(stmt) == ast.OnDuplicateKeyHandlingIgnore || stmt.FileLocRef == ast.FileLocClient && !inMySQLMode(env)
+	lenient := loadHandling(stmt) == ast.OnDuplicateKeyHandlingIgnore ||
+		stmt.FileLocRef == ast.FileLocClient && scalar.ModeOf(env.Plan.Vars) != compat.MySQL // LOCAL ... REPLACE
 	if lenient {
 		env.Relax()
 	}
@@ -136,14 +138,6 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	}
 	l.scan = newLoadScanner(l.text, format)
 	return l, nil
-}
-
-func inMySQLMode(env *dml.Env) bool {
-	if env.Plan.Vars == nil {
-		return false
-	}
-	mode, _ := env.Plan.Vars.SysVar(compat.Variable, false)
-	return compat.Of(mode) == compat.MySQL
 }
 
 func loadHandling(stmt *ast.LoadDataStmt) ast.OnDuplicateKeyHandlingType {

@@ -21,7 +21,7 @@ func (b *builder) inWrittenOrder(n logical.Node, conds []*scalar.Expr) []*scalar
 	if !b.Acts || !slices.ContainsFunc(conds, assignsVariable) {
 		return conds
 	}
-	if mode, _ := b.ctx.Vars.SysVar(compat.Variable, false); compat.Of(mode) != compat.MySQL {
+	if scalar.ModeOf(b.ctx.Vars) != compat.MySQL {
 		return conds
 	}
 	scans, _ := sourceScans(n, true)

@@ -31,10 +31,10 @@ func otherFunctions() map[string]fnDef {
 		"uncompress":          fixed("s", tipb.ScalarFuncSig_Uncompress, binaryOf(maxBlobLen)),
 		"uncompressed_length": fixed("s", tipb.ScalarFuncSig_UncompressedLength, IntType),
 		"charset": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
-			return b.TextFrom(FromDescription, b.compatibility().Charset(cmp.Or(describedType(a[0]).Charset, "binary"))), nil
+			return b.TextFrom(FromDescription, ModeOf(b.Ctx.Vars).Charset(cmp.Or(describedType(a[0]).Charset, "binary"))), nil
 		}},
 		"collation": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
-			return b.TextFrom(FromDescription, b.compatibility().Charset(collationName(describedType(a[0]).Collate))), nil
+			return b.TextFrom(FromDescription, ModeOf(b.Ctx.Vars).Charset(collationName(describedType(a[0]).Collate))), nil
 		}},
 		"coercibility": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) { return IntConst(coercibility(a[0])), nil }},
 		"convert": {"xs", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
@@ -121,11 +121,11 @@ func (b *Builder) ConvertUsing(origin Origin, e *Expr, charset string) (*Expr, e
 	return like.Apply(e), nil
 }
 
-// compatibility returns the session's mode, or compat.None if there is no session.
-func (b *Builder) compatibility() compat.Mode {
-	if b.Ctx.Vars == nil {
+// ModeOf returns the session's compatibility mode, or compat.None if vars is nil.
+func ModeOf(vars Vars) compat.Mode {
+	if vars == nil {
 		return compat.None
 	}
-	name, _ := b.Ctx.Vars.SysVar(compat.Variable, false)
+	name, _ := vars.SysVar(compat.Variable, false)
 	return compat.Of(name)
 }
