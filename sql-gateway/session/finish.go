@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/cluster/liveness"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
+	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -126,7 +127,7 @@ func (e *execution) undo(err error) error {
 	txn := e.s.txn
 	txn.RollbackToMark(e.beforeNested)
 	switch {
-	case !txn.Underway(), errors.Is(err, liveness.ErrEnded) && !txn.Inner():
+	case !txn.Underway(), transaction.Aborts(err) && !txn.Inner():
 		txn.Rollback()
 	case e.txn != nil && e.txn == txn.Current():
 		e.txn.RollbackTo(e.undoTo)

@@ -187,3 +187,55 @@ func testLocksThroughViews(t *testing.T, at *site) {
 		do(t, reader, "ROLLBACK")
 	}
 }
+
+// testReusedUniqueValue shows a transaction whose snapshot has another row with a unique value that it has written. InnoDB finds one
+// of them by that key. Scree may fail instead, but must not find both.
+func testReusedUniqueValue(t *testing.T, at *site) {
+	at.resetDatabase(t)
+	reader, rival := at.connect(t, 0), at.connect(t, 1)
+	do(t, rival, "CREATE TABLE users (id INT PRIMARY KEY, email VARCHAR(20), n INT, UNIQUE (email))",
+		"CREATE TABLE payments (email VARCHAR(20), amount INT)", "INSERT INTO payments VALUES ('ä@x', 100)")
+	for _, reuse := range []struct{ rival, own string }{
+		{"DELETE FROM users WHERE id = 1", "INSERT INTO users VALUES (3, 'Ä@x', 0)"},
+		{"UPDATE users SET email = IF(id = 1, NULL, 'ä@x') ORDER BY id", "UPDATE users SET n = 1 WHERE id = 2"},
+	} {
+		for query, want := range map[string]string{
+			"SELECT COUNT(n) FROM users WHERE email = 'ä@x'":                     "1",
+			"SELECT COUNT(*) FROM users WHERE email IN ('ä@x', 'c@x')":           "1",
+			"SELECT SUM(amount) FROM payments JOIN users USING (email)":          "100",
+			"SELECT SUM(amount + 0 * n) FROM payments NATURAL JOIN users":        "100",
+			"SELECT (SELECT 1 FROM users WHERE email = p.email) FROM payments p": "1",
+		} {
+			do(t, rival, "DELETE FROM users", "INSERT INTO users VALUES (1, 'ä@x', 0), (2, 'b@x', 0)")
+			do(t, reader, "BEGIN", "SELECT * FROM payments")
+			do(t, rival, reuse.rival)
+			do(t, reader, reuse.own, "INSERT INTO payments VALUES ('own', 1)")
+			assert.Equal(t, "2", ask(t, reader, "SELECT COUNT(n) FROM users IGNORE INDEX (email) WHERE email = 'ä@x'"), "a scan")
+			assert.Equal(t, "0", ask(t, reader, "SELECT COUNT(n) FROM users WHERE email = 'c@x'"), "another value")
+			var got string
+			if err := reader.QueryRowContext(t.Context(), query).Scan(&got); err != nil {
+				assert.EqualValues(t, 1213, errorCode(err), query)
+				assert.Equal(t, "1", ask(t, reader, "SELECT COUNT(*) FROM payments"), "the transaction is rolled back")
+			} else {
+				assert.Equal(t, want, got, query)
+			}
+			do(t, reader, "ROLLBACK")
+		}
+	}
+}
+
+// testMemoryTableTakesNoSnapshot shows that a transaction may read its parameters from such a table before it takes its locks.
+func testMemoryTableTakesNoSnapshot(t *testing.T, at *site) {
+	at.resetDatabase(t)
+	reader, rival := at.connect(t, 0), at.connect(t, 1)
+	do(t, reader, "CREATE TABLE t (v INT)", "INSERT INTO t VALUES (0)",
+		"CREATE TEMPORARY TABLE m (id INT PRIMARY KEY, k INT, v INT, KEY (k)) ENGINE = MEMORY", "INSERT INTO m VALUES (1, 1, 1)")
+	for i, where := range []string{"id = 1", "k = 1", "v = 1"} {
+		do(t, reader, "BEGIN")
+		assert.Equal(t, "1", ask(t, reader, "SELECT v FROM m WHERE "+where))
+		do(t, rival, "UPDATE t SET v = v + 1")
+		assert.Equal(t, fmt.Sprint(i+1), ask(t, reader, "SELECT v FROM t"), where)
+		do(t, reader, "COMMIT")
+	}
+	do(t, reader, "DROP TEMPORARY TABLE m")
+}

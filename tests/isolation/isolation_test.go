@@ -70,6 +70,8 @@ func (s *site) runRangeLockGroups(t *testing.T) {
 	t.Run("nested reads", func(t *testing.T) { testNestedReads(t, s) })
 	t.Run("consistent reads", func(t *testing.T) { testConsistentReads(t, s) })
 	t.Run("semi-consistent updates", func(t *testing.T) { testSemiConsistentUpdates(t, s) })
+	t.Run("reused unique value", func(t *testing.T) { testReusedUniqueValue(t, s) })
+	t.Run("memory table", func(t *testing.T) { testMemoryTableTakesNoSnapshot(t, s) })
 	t.Run("views", func(t *testing.T) { testLocksThroughViews(t, s) })
 	t.Run("retries", func(t *testing.T) { testEffectsOfRetries(t, s) })
 	t.Run("cached clauses", func(t *testing.T) { testCachedLockClauses(t, s) })

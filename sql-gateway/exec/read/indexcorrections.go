@@ -1,6 +1,7 @@
 package read
 
 import (
+	"bytes"
 	"context"
 	"maps"
 	"slices"
@@ -18,44 +19,90 @@ import (
 // A query sees the rows that its transaction has written, and the snapshot's version of all others. The buffered index writes of a
 // pessimistic transaction, however, are the difference to the latest rows. Where those differ from the snapshot, a read of an index
 // needs corrections. They are never written: the index is right once the transaction commits.
+//
+// That view has two rows with one unique key if the transaction has reused a value that was freed after its snapshot. A scan in
+// InnoDB returns both too, but a lookup returns only one, and so does a join that uses the key. With range locks, those two fail
+// with an error that applications retry.
 
 // indexCorrections returns the entries, by key, that make the transaction's view of the index ranges of req agree with its view of
 // the records. A nil value hides an entry.
 func (r *Reader) indexCorrections(
 	ctx context.Context, txn *transaction.Transaction, req *exec.ReadRequest,
 ) (map[string][]byte, error) {
-	if req.Index == nil || req.Index.Clustered || !txn.WritesAhead() {
+	if !txn.WritesAhead() {
 		return nil, nil
 	}
 	def := r.Catalog.ByID(req.Table.ID) // req.Table may stand for a FULLTEXT or multi-valued index
 	if def == nil || !writesRecords(txn, def) {
 		return nil, nil
 	}
-	rows, err := r.State.OvertakenRows(ctx, def)
-	if err != nil || len(rows) == 0 && !req.Index.Unique {
-		return nil, err
+	if txn.DeclaresWrites() && req.Joined && !req.LookedUp {
+		if err := r.checkUniqueKeys(ctx, txn, def); err != nil {
+			return nil, err
+		}
 	}
-	codec, err := dml.NewIndexCodec(&dml.Env{Plan: r.PlanContext(), Runtime: r, Txn: txn.Txn}, def, req.Index.ID)
+	if req.Index == nil || req.Index.Clustered {
+		return nil, nil
+	}
+	c, err := r.correctIndex(ctx, txn, def, req.Index, req.Ranges)
 	if err != nil {
 		return nil, err
 	}
-	c := indexCorrector{txn: txn.Txn, table: def, codec: codec, ranges: req.Ranges, entries: make(map[string][]byte)}
-	if err := c.replaceEntries(rows); err != nil {
+	if i := slices.IndexFunc(c.duplicates, c.isLookedUp); i >= 0 && txn.DeclaresWrites() {
+		return nil, &kvclient.SerializationError{Key: c.duplicates[i]}
+	}
+	return c.entries, nil
+}
+
+// checkUniqueKeys fails if the transaction sees two rows of def with the same unique key.
+func (r *Reader) checkUniqueKeys(ctx context.Context, txn *transaction.Transaction, def *schema.Table) error {
+	for _, ix := range def.Indexes {
+		if !ix.Unique || ix.Clustered {
+			continue
+		}
+		ids := append(slices.Clone(def.PhysicalIDs()), def.ID)
+		slices.Sort(ids)
+		var ranges []kvclient.KeyRange
+		for _, id := range slices.Compact(ids) {
+			ranges = append(ranges, kvclient.KeyRange(tablekey.IndexRange(id, ix.ID)))
+		}
+		c, err := r.correctIndex(ctx, txn, def, ix, ranges)
+		if err != nil {
+			return err
+		}
+		if len(c.duplicates) > 0 {
+			return &kvclient.SerializationError{Key: c.duplicates[0]}
+		}
+	}
+	return nil
+}
+
+// correctIndex collects the corrections of ascending ranges of an index of def.
+func (r *Reader) correctIndex(
+	ctx context.Context, txn *transaction.Transaction, def *schema.Table, ix *schema.Index, ranges []kvclient.KeyRange,
+) (*indexCorrector, error) {
+	c := &indexCorrector{txn: txn.Txn, table: def, ranges: ranges}
+	rows, err := r.State.OvertakenRows(ctx, def)
+	if err != nil || len(rows) == 0 && !ix.Unique {
+		return c, err
+	}
+	if c.codec, err = dml.NewIndexCodec(&dml.Env{Plan: r.PlanContext(), Runtime: r, Txn: txn.Txn}, def, ix.ID); err != nil {
 		return nil, err
 	}
-	if !req.Index.Unique {
-		return c.entries, nil
+	c.entries = make(map[string][]byte)
+	if err := c.replaceEntries(rows); err != nil || !ix.Unique {
+		return c, err
 	}
 	own, all := c.firstWrites(expr.Threshold(r.Exec.Expr, directEntriesMax, 0))
 	if !all {
 		displaced := func(key, val []byte) bool { return c.unwrittenRow(key, val) != nil }
-		keys, err := r.State.DisplacedKeys(ctx, def, req.Index.ID, displaced)
+		keys, err := r.State.DisplacedKeys(ctx, def, ix.ID, displaced)
 		if err != nil {
 			return nil, err
 		}
 		own = c.writesOf(keys)
 	}
-	return c.entries, c.restoreDisplaced(ctx, own)
+	return c, c.restoreDisplaced(ctx, own)
 }
 
 // directEntriesMax is the number of written entries in its ranges up to which a read of a unique index looks all of them up in the
@@ -76,6 +123,15 @@ type indexCorrector struct {
 	codec   *dml.IndexCodec
 	ranges  []kvclient.KeyRange // in key order
 	entries map[string][]byte
+	// duplicates are the unique keys in the ranges under which two rows are visible.
+	duplicates [][]byte
+}
+
+// isLookedUp reports whether one of the ranges has only the given unique key.
+func (c *indexCorrector) isLookedUp(key []byte) bool {
+	return slices.ContainsFunc(c.ranges, func(r kvclient.KeyRange) bool {
+		return bytes.Equal(r.Start, key) && bytes.Compare(r.End, tablekey.PrefixNext(key)) <= 0
+	})
 }
 
 // set records a correction if its key is in the ranges.
@@ -188,6 +244,7 @@ func (c *indexCorrector) restoreDisplaced(ctx context.Context, own map[string][]
 			handle = append([]byte{datum.FlagInt}, handle...)
 		}
 		c.set(append([]byte(key), handle...), val)
+		c.duplicates = append(c.duplicates, []byte(key))
 	}
 	return nil
 }

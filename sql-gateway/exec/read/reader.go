@@ -108,6 +108,11 @@ func (r *Reader) Transaction(ctx context.Context) (*transaction.Transaction, err
 	return r.opened(r.State.OpenForRead(ctx, r.Mode, r.Intent))
 }
 
+// transactionFor is Transaction for a read of def alone.
+func (r *Reader) transactionFor(ctx context.Context, def *schema.Table) (*transaction.Transaction, error) {
+	return r.opened(r.State.OpenForRead(ctx, r.Mode, r.Intent.For(def)))
+}
+
 // opened records the start timestamp of a transaction that was opened without an error, and returns its arguments.
 func (r *Reader) opened(txn *transaction.Transaction, err error) (*transaction.Transaction, error) {
 	if err == nil {

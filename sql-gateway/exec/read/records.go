@@ -112,7 +112,7 @@ func (r *Reader) recordGetter(ctx context.Context, t *schema.Table, alone bool) 
 	if alone && r.State.Current() == nil && !r.State.MultiStatement() {
 		return r.Client.Snapshot(math.MaxUint64).From(r.Replicas(0)), nil
 	}
-	txn, err := r.opened(r.State.OpenForGets(ctx, r.Mode, r.Intent))
+	txn, err := r.opened(r.State.OpenForGets(ctx, r.Mode, r.Intent.For(t)))
 	if err != nil {
 		return nil, err
 	}

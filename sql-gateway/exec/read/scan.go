@@ -81,7 +81,7 @@ func (r *Reader) begin(ctx context.Context, req *exec.ReadRequest) (o overlay, e
 			return o, err
 		}
 	}
-	txn, err := r.Transaction(ctx)
+	txn, err := r.transactionFor(ctx, req.Table)
 	if err != nil {
 		return o, err
 	}
@@ -166,7 +166,7 @@ func (r *Reader) Find(ctx context.Context, req *exec.FindRequest) (*distsql.Foun
 	if err := r.checkSchemaTS(req.Table); err != nil {
 		return nil, err
 	}
-	txn, err := r.Transaction(ctx)
+	txn, err := r.transactionFor(ctx, req.Table)
 	if err != nil {
 		return nil, err
 	}

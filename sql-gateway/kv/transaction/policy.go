@@ -1,5 +1,7 @@
 package transaction
 
+import "github.com/scree-db/scree/sql-gateway/meta/schema"
+
 // Intent is the purpose for which a statement reads rows. It changes as more becomes known about the statement:
 //
 //	start       Incidental, Query, Unsettled or Change
@@ -30,6 +32,15 @@ const (
 
 // Locks reports whether the statement is known to change or lock rows.
 func (i Intent) Locks() bool { return i >= LockingRead }
+
+// For returns the intent of a read of def. Only InnoDB has snapshots, so a query of a temporary table of another engine takes none.
+// No other transaction can change such a table, so every timestamp gives the same rows.
+func (i Intent) For(def *schema.Table) Intent {
+	if def.Engine != "" && schema.IsTemporary(def.ID) {
+		return max(i, Latest)
+	}
+	return i
+}
 
 // LockKind is the way in which a statement protects the rows that it reads from other transactions.
 type LockKind uint8

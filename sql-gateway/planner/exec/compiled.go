@@ -22,14 +22,15 @@ import (
 // A part is shared only if describing it has read nothing of the execution: no parameter, outer reference or runtime filter. The
 // opener records such a read in its field varies. Parameters that only bound key ranges are not part of a description.
 type Compiled struct {
-	alone, asRead bool // see opener
-	root          atomic.Pointer[compiledRoot]
-	readers       map[*physical.Reader]*atomic.Pointer[compiledReader] // the map is immutable
+	breadth breadth
+	asRead  bool // see opener
+	root    atomic.Pointer[compiledRoot]
+	readers map[*physical.Reader]*atomic.Pointer[compiledReader] // the map is immutable
 }
 
 // Compile returns the shared state for the executions of q; see Bind.
 func (q *Query) Compile() *Compiled {
-	c := &Compiled{alone: q.isAlone(), asRead: q.givesAsRead(), readers: map[*physical.Reader]*atomic.Pointer[compiledReader]{}}
+	c := &Compiled{breadth: q.breadth(), asRead: q.givesAsRead(), readers: map[*physical.Reader]*atomic.Pointer[compiledReader]{}}
 	c.addReaders(q.Plans())
 	return c
 }

@@ -57,7 +57,7 @@ type opener struct {
 	size     *int  // operators in the tree that is being made
 	deferred *deferredErrors
 	defers   bool // expressions may raise deferred errors
-	alone    bool // there is one reader in the plan
+	breadth  breadth
 	// warn is ReadRequest.Warn for the plans below an exchange.
 	warn func([]*tipb.Error)
 	// noExchange runs stages in the gateway, after an exchange above them has failed.
@@ -113,9 +113,9 @@ func (q *Query) opener(ctx context.Context, rt Runtime, stats *RunStats) *opener
 		q.compiled = q.Compile() // without waiting for a second execution
 	}
 	if c := q.compiled; c != nil {
-		o.alone, o.asRead = c.alone, c.asRead
+		o.breadth, o.asRead = c.breadth, c.asRead
 	} else {
-		o.alone, o.asRead = q.isAlone(), q.givesAsRead()
+		o.breadth, o.asRead = q.breadth(), q.givesAsRead()
 	}
 	if q.Defers || len(q.Scalars) > 0 {
 		o.deferred = new(deferredErrors)

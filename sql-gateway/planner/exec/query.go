@@ -241,6 +241,8 @@ type ReadRequest struct {
 	StopsEarly bool
 	// Alone: the plan reads nothing else.
 	Alone bool
+	// Joined is set if the plan may read other tables too.
+	Joined bool
 	// LookedUp is set if the ranges are the records that the entries of an index have led to.
 	LookedUp bool
 	// NonLocking is that of logical.Scan.

@@ -90,8 +90,8 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 		}
 	}
 	req := &ReadRequest{
-		Table: path.Table, Index: path.Index, Ranges: ranges,
-		Stats: o.stats.reader(p), Alone: o.alone, Rows: plan.Basics().Rows, Scanned: scannedRows(p.Scan, plan),
+		Table: path.Table, Index: path.Index, Ranges: ranges, Alone: o.breadth == oneRead, Joined: o.breadth == severalTables,
+		Stats: o.stats.reader(p), Rows: plan.Basics().Rows, Scanned: scannedRows(p.Scan, plan),
 		LookedUp: p.IsLookedUp(), Warn: o.warn, StopsEarly: path.First > 0 || endsInLimit(plan), NonLocking: p.Scan.Scan.NonLocking,
 	}
 	if exact {
@@ -189,19 +189,36 @@ func scannedRows(scan *physical.Scan, plan physical.Node) float64 {
 	}
 }
 
-// isAlone reports whether a plan reads from tables once only.
-func (q *Query) isAlone() bool {
-	p := q.Root
-	for {
-		if r, ok := p.(*physical.Reader); ok {
-			return len(r.Joins()) == 0 && r.Exchanges() == nil && r.Boundary == nil && r.Prefixes == nil &&
-				len(q.Scalars) == 0 && len(q.Shared) == 0
+// breadth is how much a plan reads.
+type breadth uint8
+
+const (
+	severalTables breadth = iota // or perhaps so
+	oneTable
+	oneRead
+)
+
+func (q *Query) breadth() breadth {
+	if len(q.Scalars) > 0 || len(q.Shared) > 0 {
+		return severalTables
+	}
+	for p, b := q.Root, oneRead; ; p = p.Inputs()[0] {
+		switch p := p.(type) {
+		case *physical.Reader:
+			if len(p.Joins()) > 0 || p.Exchanges() != nil {
+				return severalTables
+			}
+			if p.Boundary != nil || p.Prefixes != nil {
+				return oneTable
+			}
+			return b
+		case *physical.Lookup:
+			b = oneTable
+		default:
+			if len(p.Inputs()) != 1 {
+				return severalTables
+			}
 		}
-		inputs := p.Inputs()
-		if len(inputs) != 1 {
-			return false
-		}
-		p = inputs[0]
 	}
 }
 
