@@ -75,7 +75,7 @@ type Context struct {
 	Built func(ast.ExprNode, *scalar.Expr)
 
 	view   *privilege.View // the view whose query is being bound, or nil
-	places []place         // of the parameters, by their numbers; nil if none has one
+	places map[int]place   // of the parameters, by their numbers; nil if none has one
 }
 
 // RecordSampler reads records for the planner, which looks at some before it orders a large join.

@@ -30,9 +30,6 @@ type place struct {
 
 // PlaceType returns the type of the place of a parameter in what has been bound, or nil if it has none.
 func (c *Context) PlaceType(marker int) *tipb.FieldType {
-	if marker >= len(c.places) {
-		return nil
-	}
 	return c.places[marker].ft
 }
 
@@ -71,7 +68,7 @@ func (c *Context) setPlace(m *test_driver.ParamMarkerExpr, p place) {
 		return
 	}
 	if c.places == nil {
-		c.places = make([]place, len(c.Params))
+		c.places = map[int]place{} // each row of a long INSERT is bound in a copy of c, and has few markers
 	}
 	c.places[m.Order] = p
 }
