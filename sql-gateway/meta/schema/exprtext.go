@@ -6,10 +6,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/charset"
 	"github.com/pingcap/tidb/pkg/parser/format"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
 	"github.com/pingcap/tidb/pkg/parser/types"
@@ -191,16 +193,32 @@ func (p *exprPrinter) literal(v *driver.ValueExpr) {
 	case driver.KindNull:
 		p.text("NULL")
 	case driver.KindString:
-		if cs := v.Type.GetCharset(); cs == "utf8" {
-			p.text("_utf8mb4") // a superset of utf8; Scree also allows its extra characters in utf8 literals
-		} else if cs != "" {
-			p.text("_", cs)
-		}
-		p.text(quoteExprText(v.GetString()))
+		p.stringLiteral(v)
 	case driver.KindBinaryLiteral:
+		if v.Type.GetFlag()&mysql.UnderScoreCharsetFlag != 0 {
+			p.text("_", v.Type.GetCharset(), " ")
+		}
 		p.text(fmt.Sprintf("0x%X", v.GetBytes()))
 	default:
 		p.restore(v)
+	}
+}
+
+// stringLiteral prints a string as valid UTF-8. The bytes after an introducer are in its character set, but a literal without one
+// has been converted from the client's to UTF-8.
+func (p *exprPrinter) stringLiteral(v *driver.ValueExpr) {
+	set, text := v.Type.GetCharset(), v.GetString()
+	converted := v.Type.GetFlag()&mysql.UnderScoreCharsetFlag == 0 && set != charset.CharsetBin &&
+		utf8.RuneCountInString(text) < len(text)
+	switch {
+	case set == "":
+		p.text(quoteExprText(text))
+	case !utf8.ValidString(text):
+		p.text(fmt.Sprintf("_%s 0x%X", set, text))
+	case converted || set == "utf8": // Scree allows the extra characters of utf8mb4 in utf8 literals
+		p.text("_utf8mb4", quoteExprText(text))
+	default:
+		p.text("_", set, quoteExprText(text))
 	}
 }
 

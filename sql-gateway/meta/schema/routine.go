@@ -108,7 +108,9 @@ func CreateRoutineText(r *Routine, mode compat.Mode) string {
 				usual, err = value.MySQLDefaultCollation(r.Returns.Charset)
 			}
 			inherits := strings.HasPrefix(r.DBCollate, r.Returns.Charset+"_") // without COLLATE, the database's applies
-			if name := CollationName(r.Returns); name != r.DBCollate && (err != nil || name != usual.Name || inherits) {
+			name := CollationName(r.Returns)
+			unusual := err != nil || name != usual.Name
+			if name != r.DBCollate && (unusual || inherits) || unusual && mode == compat.MySQL { // MySQL would not inherit it
 				b.WriteString(" COLLATE " + mode.Charset(name))
 			}
 		}
