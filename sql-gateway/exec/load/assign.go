@@ -24,6 +24,7 @@ import (
 type loadAssigner struct {
 	builder *dml.RowBuilder
 	table   *dml.Table
+	input   *loadText
 	vars    []datum.Datum
 	names   []string             // of vars
 	text    scalar.TextCollation // of vars
@@ -211,8 +212,13 @@ func (a *loadAssigner) copyText(r []datum.Datum, s *loadAssignment) (done bool, 
 
 // assign brings a value to the column.
 func (a *loadAssigner) assign(r []datum.Datum, s *loadAssignment, d datum.Datum) error {
-	if s.isText && d.Kind() == datum.Bytes && a.table.Fields[s.column].ParseFast(&r[s.column], d.Bytes()) {
-		return nil
+	if f := a.table.Fields[s.column]; s.isText && d.Kind() == datum.Bytes {
+		if f.ParseFast(&r[s.column], d.Bytes()) {
+			return nil
+		}
+		if err := a.input.check(f, d.Bytes()); err != nil {
+			return err
+		}
 	}
 	return a.builder.Assign(r, s.column, d, s.value.Type)
 }

@@ -136,7 +136,8 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	if l.text, err = newLoadText(r, stmt.Charset); err != nil {
 		return nil, err
 	}
-	l.scan = newLoadScanner(l.text, format)
+	l.text.mustBeValid = scalar.ModeOf(env.Plan.Vars) == compat.MySQL
+	l.scan, l.assign.input = newLoadScanner(l.text, format), &l.text
 	return l, nil
 }
 
@@ -349,10 +350,14 @@ func (l *loader) field(r []datum.Datum, to loadColumn, from loadField) (err erro
 	case from.null:
 		return l.builder.Assign(r, to.column, datum.Datum{}, nil)
 	}
-	if from.text, err = l.text.field(l.builder.Converter, l.table.Fields[to.column], from.text); err != nil {
+	f := l.table.Fields[to.column]
+	if err := l.text.check(f, from.text); err != nil {
 		return err
 	}
-	return l.builder.Assign(r, to.column, datum.NewBytes(from.text), nil)
+	if from.text, err = l.text.field(l.builder.Converter, f, from.text); err != nil {
+		return err
+	}
+	return l.builder.Assign(r, to.column, datum.NewBytes(from.text), l.text.fieldType(f))
 }
 
 // checkReturn warns of a file whose lines end with \r\n where the statement has them end with \n. As in MySQL the \r belongs to

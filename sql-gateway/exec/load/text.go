@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"strings"
 	"unicode/utf8"
 
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
@@ -13,6 +16,8 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // utf16File is the form of a file that begins with a mark of it.
@@ -24,6 +29,9 @@ type loadText struct {
 	from *charset.Charset // nil: the text is as it came, or has no bytes that mean anything outside of the file
 	// decoded tells that what is no text in the file is U+FFFD.
 	decoded bool
+	binary  bool // the fields are bytes in the character sets of their columns
+	// mustBeValid is set if invalid UTF-8 fails even a lenient load.
+	mustBeValid bool
 }
 
 // newLoadText reads r in the statement's character set. A mark at the file's begin says more than the statement: Windows and
@@ -36,7 +44,7 @@ func newLoadText(r io.Reader, name *string) (t loadText, err error) {
 		}
 	}
 	if set.Name == "binary" {
-		return loadText{Reader: r}, nil
+		return loadText{Reader: r, binary: true}, nil
 	}
 	var first [3]byte
 	n, err := io.ReadFull(r, first[:])
@@ -54,7 +62,7 @@ func newLoadText(r io.Reader, name *string) (t loadText, err error) {
 	case set.Native():
 		return loadText{Reader: r}, nil
 	}
-	return loadText{transform.NewReader(r, set.NewDecoder()), set, true}, nil
+	return loadText{Reader: transform.NewReader(r, set.NewDecoder()), from: set, decoded: true}, nil
 }
 
 // field gives what a column gets of a field's text: one of bytes has them as they were in the file.
@@ -71,4 +79,22 @@ func (t *loadText) field(c *convert.Converter, f *convert.Field, s []byte) ([]by
 		return s, c.ReportInvalidString(&f.Target, s)
 	}
 	return s, nil
+}
+
+// check fails if a field of a UTF-8 file is invalid for the text column f. A lenient load would store only its beginning. The usual
+// cause is a file in another character set, in which that happens to many rows.
+func (t *loadText) check(f *convert.Field, s []byte) error {
+	if !t.mustBeValid || t.decoded || t.binary || f.Collator == nil || f.IsBinary() || utf8.Valid(s) {
+		return nil
+	}
+	const shown = 64
+	return sqlerr.New(mysql.ErrInvalidCharacterString, "utf8mb4", strings.ToValidUTF8(string(s[:min(len(s), shown)]), "?"))
+}
+
+// fieldType returns the type of the fields for dml.RowBuilder.Assign.
+func (t *loadText) fieldType(f *convert.Field) *tipb.FieldType {
+	if t.binary && f.Recodes() {
+		return scalar.BinaryType(-1)
+	}
+	return nil
 }
