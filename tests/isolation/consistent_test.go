@@ -188,8 +188,8 @@ func testLocksThroughViews(t *testing.T, at *site) {
 	}
 }
 
-// testReusedUniqueValue shows a transaction whose snapshot has another row with a unique value that it has written. InnoDB finds one
-// of them by that key. Scree may fail instead, but must not find both.
+// testReusedUniqueValue shows a transaction whose snapshot has another row with a unique value that it has written. InnoDB finds
+// one of them by that key. Scree may fail instead, but must not find both.
 func testReusedUniqueValue(t *testing.T, at *site) {
 	at.resetDatabase(t)
 	reader, rival := at.connect(t, 0), at.connect(t, 1)
