@@ -56,7 +56,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge judge-mode fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
+.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge judge-mode fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -108,6 +108,9 @@ bin/golangci-lint bin/actionlint: tools/lint/install.sh
 
 bin/gotestsum: tools/lint/go.mod
 	cd tools/lint && $(GO) build -ldflags -w -o ../../bin/ gotest.tools/gotestsum
+
+pyarrow: ## Python with pyarrow from conda-forge, for the examples of the DAG guide (needs micromamba)
+	[ -x bin/.pyarrow/bin/python ] || micromamba create -q -y -p $(CURDIR)/bin/.pyarrow -c conda-forge pyarrow libarrow-flight
 
 api: bin/apicheck ## apidiff: the Go API is compatible with the last release (needs the history)
 	@if git rev-parse -q --verify $(RELEASE)^{commit} >/dev/null; then \

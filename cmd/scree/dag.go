@@ -15,7 +15,6 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor/dagjson"
-	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/directplan"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -92,9 +91,8 @@ func runDAG(ctx context.Context, f dagFlags, out, errOut io.Writer) (err error) 
 	if docs != nil && len(f.params) > 0 {
 		return errors.New("--param applies to plans, not to DAG requests")
 	}
-	fields := make([][]*tipb.FieldType, len(docs))
-	for i, doc := range docs {
-		if fields[i], err = coprocessor.Fields(doc.DAG); err != nil {
+	for _, doc := range docs { // this needs no cluster
+		if _, err := coprocessor.Fields(doc.DAG); err != nil {
 			return err
 		}
 	}
@@ -108,7 +106,7 @@ func runDAG(ctx context.Context, f dagFlags, out, errOut io.Writer) (err error) 
 		case f.check:
 			return c.checkDocuments(ctx, docs)
 		default:
-			return c.runDocuments(ctx, docs, fields)
+			return c.runDocuments(ctx, docs)
 		}
 	})
 }
@@ -132,43 +130,40 @@ func (c *dagCommand) runPlan(ctx context.Context, text []byte) error {
 		}
 		return c.printDocuments(docs)
 	}
-	rows, err := q.Open(ctx)
-	if err != nil {
-		return err
-	}
 	if c.format == "csv" {
 		c.print = printPlanCSV
 	}
-	names, _ := q.Columns()
-	if err := errors.Join(c.print(ctx, c.out, names, rows), rows.Close()); err != nil {
-		return err
+	return c.run(ctx, q)
+}
+
+// runDocuments runs DAG requests at one snapshot, and prints the result of each.
+func (c *dagCommand) runDocuments(ctx context.Context, docs []*dagjson.Document) error {
+	for _, doc := range docs {
+		if doc.DAG.EncodeType = tipb.EncodeType_TypeChunk; c.defaultEncoding {
+			doc.DAG.EncodeType = tipb.EncodeType_TypeDefault
+		}
 	}
-	if first, count := q.Warnings(); len(first) > 0 {
-		_, err = fmt.Fprintf(c.errOut, "%d warnings, the first: %q\n", count, first[0].Msg)
+	requests, err := directplan.PrepareDocuments(ctx, c.client, docs, directplan.Options{Fields: coprocessor.Fields})
+	for i := 0; i < len(requests) && err == nil; i++ {
+		err = c.run(ctx, requests[i])
 	}
 	return err
 }
 
-// runDocuments runs DAG requests at one fresh timestamp, and prints the result of each.
-func (c *dagCommand) runDocuments(ctx context.Context, docs []*dagjson.Document, fields [][]*tipb.FieldType) error {
-	ts, err := c.client.TS(ctx)
+// run prints the result of a plan or a DAG request.
+func (c *dagCommand) run(ctx context.Context, s directplan.Statement) error {
+	rows, err := s.Open(ctx)
 	if err != nil {
 		return err
 	}
-	for i, doc := range docs {
-		doc.DAG.EncodeType = tipb.EncodeType_TypeChunk
-		if c.defaultEncoding {
-			doc.DAG.EncodeType = tipb.EncodeType_TypeDefault
-		}
-		rows, err := directplan.OpenDocument(ctx, c.client, ts, doc, fields[i], new(expr.Warnings))
-		if err != nil {
-			return err
-		}
-		if err := errors.Join(c.print(ctx, c.out, header(len(fields[i])), rows), rows.Close()); err != nil {
-			return directplan.WithInvalidKey(ctx, c.client, ts, *doc, fields[i], err)
-		}
+	names, _ := s.Columns()
+	if err := errors.Join(c.print(ctx, c.out, names, rows), rows.Close()); err != nil {
+		return err
 	}
-	return nil
+	if first, count := s.Warnings(); len(first) > 0 {
+		_, err = fmt.Fprintf(c.errOut, "%d warnings, the first: %q\n", count, first[0].Msg)
+	}
+	return err
 }
 
 func (c *dagCommand) printDocuments(docs []*dagjson.Document) error {

@@ -11,7 +11,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"unicode/utf8"
@@ -75,15 +74,6 @@ func cellText(d datum.Datum, ft *tipb.FieldType) []byte {
 		return value.AppendVectorText(nil, d.Bytes(), value.VectorExact)
 	}
 	return d.AppendText([]byte{}, ft)
-}
-
-// header names columns by their places: a plan has no names for them.
-func header(n int) []string {
-	out := make([]string, n)
-	for i := range out {
-		out[i] = "c" + strconv.Itoa(i)
-	}
-	return out
 }
 
 // alignedBytes is how much of a table is buffered to align its columns. A longer table is aligned in sections.

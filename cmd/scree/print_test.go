@@ -39,7 +39,7 @@ func TestFormats(t *testing.T) {
 		print, err := printer(format)
 		require.NoError(t, err)
 		var out strings.Builder
-		require.NoError(t, print(context.Background(), &out, header(len(fields)), executor.NewValues(fields, batch)))
+		require.NoError(t, print(context.Background(), &out, []string{"c0", "c1"}, executor.NewValues(fields, batch)))
 		require.Equal(t, want, out.String(), format)
 	}
 	_, err := printer("xml")

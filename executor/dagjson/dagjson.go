@@ -50,6 +50,8 @@ type Document struct {
 	Raw bool
 	// Keyspaces says that the keys are those of API version 2, which begin with a mode and a keyspace ID.
 	Keyspaces bool
+	// Snapshot is the timestamp at which to read, or 0 for a new one. Raw keys have none.
+	Snapshot uint64
 }
 
 type rangeJSON struct {
@@ -64,6 +66,7 @@ type documentJSON struct {
 	Fields    []json.RawMessage `json:"fields,omitempty"`
 	Raw       bool              `json:"raw,omitempty"`
 	Keyspaces bool              `json:"keyspaces,omitempty"`
+	Snapshot  uint64            `json:"snapshot,omitempty"`
 }
 
 // Marshal writes d, indented.
@@ -71,7 +74,9 @@ func Marshal(d *Document) ([]byte, error) {
 	if d.DAG == nil {
 		return nil, fmt.Errorf("%w: no DAG", ErrInvalid)
 	}
-	doc := documentJSON{Table: d.Table, Ranges: make([]rangeJSON, len(d.Ranges)), Raw: d.Raw, Keyspaces: d.Keyspaces}
+	doc := documentJSON{
+		Table: d.Table, Ranges: make([]rangeJSON, len(d.Ranges)), Raw: d.Raw, Keyspaces: d.Keyspaces, Snapshot: d.Snapshot,
+	}
 	for i, r := range d.Ranges {
 		doc.Ranges[i] = rangeJSON{hex.EncodeToString(r.Start), hex.EncodeToString(r.End)}
 	}
@@ -127,7 +132,10 @@ func UnmarshalAll(text []byte) (docs []*Document, err error) {
 }
 
 func (doc *documentJSON) decode() (*Document, error) {
-	d := &Document{Table: doc.Table, DAG: &tipb.DAGRequest{}, Raw: doc.Raw, Keyspaces: doc.Keyspaces}
+	d := &Document{Table: doc.Table, DAG: &tipb.DAGRequest{}, Raw: doc.Raw, Keyspaces: doc.Keyspaces, Snapshot: doc.Snapshot}
+	if doc.Raw && doc.Snapshot != 0 {
+		return nil, fmt.Errorf("%w: raw keys have no snapshots", ErrInvalid)
+	}
 	if len(doc.DAG) == 0 {
 		return nil, fmt.Errorf("%w: no dag", ErrInvalid)
 	}

@@ -44,26 +44,43 @@ func (s *Service) GetFlightInfo(ctx context.Context, d *flight.FlightDescriptor)
 	if err != nil {
 		return nil, err
 	}
-	info := &flight.FlightInfo{
-		Schema: flight.SerializeSchema(schema, memory.DefaultAllocator), FlightDescriptor: d, TotalRecords: -1, TotalBytes: -1,
-	}
-	scheme, size := "grpc+tcp://", 0
-	if s.d.TLS {
-		scheme = "grpc+tls://"
-	}
+	tickets := ticketList{s: s}
 	for _, p := range parts {
 		ticket, err := p.request(req, s.d.ClusterID).Marshal()
 		if err != nil {
 			return nil, status.Errorf(codes.Internal, "encode ticket: %v", err)
 		}
-		if size += len(ticket); size > ticketBytesMax {
-			return nil, status.Error(codes.ResourceExhausted, "the tickets are too large together: ask for fewer ranges")
+		if err := tickets.add(ticket, p.addr, nil); err != nil {
+			return nil, err
 		}
-		info.Endpoint = append(info.Endpoint, &flight.FlightEndpoint{
-			Ticket: &flight.Ticket{Ticket: ticket}, Location: []*flight.Location{{Uri: scheme + p.addr}},
-		})
 	}
-	return info, nil
+	return &flight.FlightInfo{
+		Schema: flight.SerializeSchema(schema, memory.DefaultAllocator), FlightDescriptor: d, TotalRecords: -1, TotalBytes: -1,
+		Endpoint: tickets.endpoints,
+	}, nil
+}
+
+// ticketList collects the endpoints of one answer.
+type ticketList struct {
+	s         *Service
+	endpoints []*flight.FlightEndpoint
+	bytes     int
+}
+
+// add adds an endpoint at the store with an address, or at this one if that is empty.
+func (l *ticketList) add(ticket []byte, addr string, metadata []byte) error {
+	if l.bytes += len(ticket); l.bytes > ticketBytesMax {
+		return status.Error(codes.ResourceExhausted, "the tickets are too large together: ask for fewer ranges")
+	}
+	e, scheme := &flight.FlightEndpoint{Ticket: &flight.Ticket{Ticket: ticket}, AppMetadata: metadata}, "grpc+tcp://"
+	if l.s.d.TLS {
+		scheme = "grpc+tls://"
+	}
+	if addr != "" {
+		e.Location = []*flight.Location{{Uri: scheme + addr}}
+	}
+	l.endpoints = append(l.endpoints, e)
+	return nil
 }
 
 // GetSchema implements flight.FlightServer.
@@ -72,6 +89,9 @@ func (s *Service) GetSchema(ctx context.Context, d *flight.FlightDescriptor) (*f
 		info, err := s.planInfo(ctx, d)
 		if err != nil {
 			return nil, err
+		}
+		if info.Schema == nil {
+			return nil, status.Error(codes.InvalidArgument, "several DAG requests have no common schema")
 		}
 		return &flight.SchemaResult{Schema: info.Schema}, nil
 	}

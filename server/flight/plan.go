@@ -25,14 +25,15 @@ import (
 	"github.com/scree-db/scree/server/authz"
 )
 
-// Plan is a compiled JSON plan, which reads from all stores and merges their results.
+// Plan is a compiled JSON plan or DAG request, which reads from all stores.
 type Plan interface {
 	Columns() (names []string, types []*tipb.FieldType)
 	Open(ctx context.Context) (executor.Operator, error)
 	Warnings() (first []*tipb.Error, count int)
 }
 
-// PlanCompiler compiles a JSON plan. The plan must send only the requests that authorize allows. Its errors may be gRPC statuses.
+// PlanCompiler compiles a JSON plan or DAG request. It must send only the requests that authorize allows. Its errors may be gRPC
+// statuses.
 type PlanCompiler func(ctx context.Context, text []byte, authorize func(*dagjson.Document) error) (Plan, error)
 
 // ServePlans makes the service accept JSON plans as tickets and commands. The compiler needs a client of the whole cluster, which
@@ -50,12 +51,15 @@ func (s *Service) compilePlan(ctx context.Context, text []byte) (Plan, error) {
 		return nil, status.Error(codes.Unavailable, "this store does not serve JSON plans yet")
 	}
 	plan, err := (*compile)(ctx, text, func(doc *dagjson.Document) error {
-		req := &copb.Request{Tp: dag.RequestSelect}
+		req := &copb.Request{Tp: dag.RequestSelect, Ranges: rangesOf(doc)}
 		if doc.Raw {
 			req.Tp = dag.RequestSelectRaw
 		}
-		for _, r := range doc.Ranges {
-			req.Ranges = append(req.Ranges, &copb.KeyRange{Start: r.Start, End: r.End})
+		if doc.DAG != nil { // an index lookup reads beyond its ranges
+			var err error
+			if req.Data, err = doc.DAG.Marshal(); err != nil {
+				return err
+			}
 		}
 		if err := s.d.Guard.Check(ctx, authz.FlightGet, req); err != nil {
 			return status.Error(codes.PermissionDenied, err.Error())
@@ -67,6 +71,9 @@ func (s *Service) compilePlan(ctx context.Context, text []byte) (Plan, error) {
 
 // planInfo describes a plan as one endpoint at this store, whose ticket is the plan itself.
 func (s *Service) planInfo(ctx context.Context, d *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	if docs, err := dagjson.UnmarshalAll(d.GetCmd()); err == nil { // otherwise the compiler says what is wrong
+		return s.documentInfo(ctx, d, docs)
+	}
 	plan, err := s.compilePlan(ctx, d.GetCmd())
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/server/flight"
@@ -19,12 +20,12 @@ import (
 // planMemoryMax bounds what one plan holds to merge the regions' results, as the default of tidb_mem_quota_query does for SQL.
 const planMemoryMax = 1 << 30
 
-// CompilePlans is a node.ClusterOptions.Plans: with it, stores run JSON plans for Flight clients.
+// CompilePlans is a node.ClusterOptions.Plans: with it, stores run JSON plans and DAG requests for Flight clients.
 func CompilePlans(cluster *node.Cluster, client *kvclient.Client) flight.PlanCompiler {
 	return func(ctx context.Context, text []byte, authorize func(*dagjson.Document) error) (flight.Plan, error) {
 		o := directplan.Options{Memory: cluster.Memory().Query(planMemoryMax), Spill: cluster.Spill(), Authorize: authorize}
-		o.Modules = cluster.Modules()
-		q, err := directplan.Compile(ctx, client, text, o)
+		o.Modules, o.Fields = cluster.Modules(), coprocessor.Fields
+		q, err := directplan.Prepare(ctx, client, text, o)
 		if invalid := new(directplan.Error); errors.As(err, &invalid) {
 			return nil, status.Error(codes.InvalidArgument, err.Error())
 		}

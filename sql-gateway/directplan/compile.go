@@ -47,6 +47,8 @@ type Options struct {
 	// Authorize, if not nil, must allow a request before it is sent. It is for running a plan on behalf of another client. It is
 	// also asked for the whole table, without a DAG, before anything about that table is revealed.
 	Authorize func(*dagjson.Document) error
+	// Fields is coprocessor.Fields, which this layer cannot import. DAG requests need it, and plans do not.
+	Fields func(*tipb.DAGRequest) ([]*tipb.FieldType, error)
 }
 
 // Query is a compiled plan. It runs once.

@@ -64,6 +64,7 @@ func tee(record, other io.Writer) io.Writer {
 type Endpoints struct {
 	MySQL   string // host:port
 	PD      string // host:port, or several with commas between them
+	Store   string // host:port of the first store
 	Console string // URL
 }
 
@@ -99,6 +100,8 @@ func parseGreeting(text string) (e Endpoints, complete bool) {
 			e.Console = words[0]
 		case label == "PD (TiKV client)" && len(words) > 0:
 			e.PD = words[0]
+		case label == "Flight" && len(words) > 0:
+			_, e.Store, _ = strings.Cut(words[0], "://")
 		}
 	}
 	return Endpoints{}, false

@@ -97,7 +97,7 @@ func (c *cluster) runAtStore(t *testing.T, as *certificate.Mutual, plan string) 
 	require.NoError(t, err)
 	defer func() { require.NoError(t, client.Close()) }()
 	info, err := client.GetFlightInfo(t.Context(), &flight.FlightDescriptor{Type: flight.DescriptorCMD, Cmd: []byte(plan)})
-	if err == nil {
+	if err == nil && directplan.IsPlan([]byte(plan)) {
 		require.Equal(t, plan, string(info.Endpoint[0].Ticket.Ticket))
 	}
 	stream, err := client.DoGet(t.Context(), &flight.Ticket{Ticket: []byte(plan)})
@@ -230,6 +230,7 @@ func TestPlans(t *testing.T) {
 	t.Run("one region", func(t *testing.T) { c.requireAgreement(t, orders) })
 	t.Run("snapshot", c.testSnapshot)
 	t.Run("parameters", c.testParams)
+	t.Run("DAG requests", c.testDocuments)
 	t.Run("errors", c.testErrors)
 	t.Run("invalid JSON", c.testInvalidJSON)
 	t.Run("long intermediate strings", func(t *testing.T) { // a full batch of them would exceed the limit of 256 MiB

@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/launch"
 	"github.com/scree-db/scree/tests/mariadbtest"
 )
@@ -39,6 +38,7 @@ go() {
 	done
 	CGO_ENABLED=0 command go -C "$PACKAGE" "${args[@]}"
 }
+python() { "$PYTHON" "$@"; }
 mariadb() { command mariadb --no-defaults "$@"; }
 mariadb-dump() { command mariadb-dump --no-defaults "$@"; }
 `
@@ -48,6 +48,12 @@ const shopFixture = `CREATE DATABASE shop;
 	CREATE TABLE shop.orders (id INT PRIMARY KEY, city TEXT, amount DECIMAL(8,2), day DATE);
 	INSERT INTO shop.orders VALUES (1, 'Oslo', 20, '2026-01-05'), (2, 'Oslo', 40, '2026-02-01'),
 		(3, 'Lima', 20.5, '2026-01-09'), (4, 'Pune', 8.25, '2026-02-14')`
+
+// pyarrowPython is the Python that "make pyarrow" installs.
+const pyarrowPython = "../../bin/.pyarrow/bin/python"
+
+// dagPage follows the tutorial in its test.
+const dagPage = "guides/dag.md"
 
 // mysqlHost is the name of the MySQL server in examples.
 const mysqlHost = "db.example"
@@ -77,7 +83,8 @@ func runExamples(t *testing.T, p *process, name, mysqlPort string) {
 	if startsInMySQL(name) {
 		database = "test"
 	}
-	addresses := strings.NewReplacer("127.0.0.1:2379", p.pd, "4000", port, mysqlHost, "127.0.0.1", "3306", mysqlPort)
+	addresses := strings.NewReplacer("127.0.0.1:2379", p.pd, "127.0.0.1:20160", p.store,
+		"4000", port, mysqlHost, "127.0.0.1", "3306", mysqlPort)
 	for _, block := range exampleBlock.FindAllStringSubmatch(readPage(t, name), -1) {
 		language, script, want := block[1], addresses.Replace(block[2]), block[3]
 		switch {
@@ -90,7 +97,8 @@ func runExamples(t *testing.T, p *process, name, mysqlPort string) {
 			continue
 		}
 		shell := exec.CommandContext(t.Context(), "bash", "-c", examplePrelude+script)
-		shell.Dir, shell.Env = dir, append(os.Environ(), "SCREE="+launch.Scree(t), "PD="+p.pd, "PORT="+port, "PACKAGE="+pkg)
+		shell.Dir, shell.Env = dir, append(os.Environ(), "SCREE="+launch.Scree(t), "PD="+p.pd, "PORT="+port, "PACKAGE="+pkg,
+			"PYTHON="+filepath.Join(pkg, pyarrowPython))
 		out, err := shell.CombinedOutput()
 		require.NoError(t, err, "%s\n%.2000s", script, out)
 		require.Contains(t, string(out), want, script)
@@ -105,7 +113,7 @@ func examplePages(t *testing.T, withMySQL bool) (names []string) {
 		require.NoError(t, err)
 		for _, file := range files {
 			name := section + "/" + file.Name()
-			if name != pluginsPage && strings.Contains(readPage(t, name), "3306") == withMySQL {
+			if name != pluginsPage && name != dagPage && strings.Contains(readPage(t, name), "3306") == withMySQL {
 				names = append(names, name)
 			}
 		}
@@ -118,7 +126,6 @@ func examplePages(t *testing.T, withMySQL bool) (names []string) {
 func TestManualExamples(t *testing.T) {
 	parallel(t, light, 5)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
-	putOrderKey(t, p)
 	cluster := mariadbtest.Connect(t, p.mysql)
 	for _, name := range examplePages(t, false) {
 		t.Run(name, func(t *testing.T) {
@@ -151,14 +158,4 @@ func TestManualExamplesWithMySQL(t *testing.T) {
 			runExamples(t, p, name, port)
 		})
 	}
-}
-
-// putOrderKey writes the key that the examples of plans read.
-func putOrderKey(t *testing.T, p *process) {
-	client, err := kvclient.Open(t.Context(), p.pd, kvclient.Options{})
-	require.NoError(t, err)
-	defer func() { require.NoError(t, client.Close()) }()
-	require.NoError(t, client.Update(t.Context(), func(txn *kvclient.Txn) error {
-		return txn.Set([]byte("order/1"), []byte(`{"city": "Oslo", "amount": 2.5}`))
-	}))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/dagjson"
+	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/launch"
 )
 
@@ -107,4 +108,14 @@ func TestLargeDAGResultStreams(t *testing.T) {
 	require.NoError(t, cmd.Run())
 	require.Greater(t, int64(printed), int64(rows*width))
 	require.Less(t, peakMemory(t, p.Pid()), int64(limit))
+}
+
+// putOrderKey writes the key that the plans of the test read.
+func putOrderKey(t *testing.T, p *process) {
+	client, err := kvclient.Open(t.Context(), p.pd, kvclient.Options{})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, client.Close()) }()
+	require.NoError(t, client.Update(t.Context(), func(txn *kvclient.Txn) error {
+		return txn.Set([]byte("order/1"), []byte(`{"city": "Oslo", "amount": 2.5}`))
+	}))
 }

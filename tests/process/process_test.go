@@ -48,6 +48,7 @@ type process struct {
 	mysql   string // host:port
 	console string // its URL
 	pd      string
+	store   string
 }
 
 // start starts a playground on a data directory and waits until it says that it is ready.
@@ -70,7 +71,7 @@ func startRelease(t *testing.T, release, role, dir string, flags ...string) *pro
 		cmd.Env = append(cmd.Env, launch.RealDisk)
 	}
 	p, at := launch.Serve(t, cmd)
-	return &process{Process: p, mysql: at.MySQL, console: at.Console, pd: at.PD}
+	return &process{Process: p, mysql: at.MySQL, console: at.Console, pd: at.PD, store: at.Store}
 }
 
 // startCommand starts a command that comes to an end by itself.

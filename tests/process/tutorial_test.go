@@ -1,6 +1,7 @@
 package process
 
 import (
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -10,7 +11,8 @@ import (
 
 var tutorialStart = regexp.MustCompile(`(?m)^\./bin/scree playground (.*)$`)
 
-// The commands of docs/start/tutorial.md succeed in their order, and print what the page shows.
+// The commands of docs/start/tutorial.md succeed in their order, and print what the page shows. So do those of the DAG guide
+// afterwards.
 func TestTutorial(t *testing.T) {
 	parallel(t, heavy, 5)
 	const page = "start/tutorial.md"
@@ -20,4 +22,10 @@ func TestTutorial(t *testing.T) {
 	require.Regexp(t, exampleBlock, text)
 	p := start(t, t.TempDir(), append(strings.Fields(flags[1]), "--port-offset", freeOffset(t))...)
 	runExamples(t, p, page, "")
+	t.Run("DAG guide", func(t *testing.T) {
+		if _, err := os.Stat(pyarrowPython); err != nil {
+			t.Skip("needs make pyarrow")
+		}
+		runExamples(t, p, dagPage, "")
+	})
 }
