@@ -199,6 +199,9 @@ type Observer interface {
 	// regions that others may lead, which waits for the return: until then reads and writes are served here. Stop waits for
 	// calls under way.
 	BeforeTransfer(region *metapb.Region, term uint64)
+	// Drain precedes BeforeTransfer for a change that can wait: a deferrable transfer, or a merge, for which it is called for both
+	// regions. It may take seconds. If it returns false, the change is not made, and the placement driver will ask again.
+	Drain(region *metapb.Region, term uint64) bool
 	// OnSplit is called when a split is applied here, whether this store leads or not, before anything is read or written
 	// under the new descriptors. It must not wait.
 	OnSplit(s Split)
@@ -286,6 +289,7 @@ func (noPlacement) AskBatchSplit(context.Context, *metapb.Region, int) ([]*pdpb.
 }
 func (noPlacement) ReportSplit(context.Context, []*metapb.Region) {}
 func (noObserver) OnLeader(*metapb.Region, uint64)                {}
+func (noObserver) Drain(*metapb.Region, uint64) bool              { return true }
 func (noObserver) BeforeTransfer(*metapb.Region, uint64)          {}
 func (noObserver) OnSplit(Split)                                  {}
 func (noObserver) OnMerge(_, _ *metapb.Region)                    {}

@@ -76,7 +76,7 @@ func (p *peer) tickUnfit() {
 		}
 		return
 	}
-	if p.offered || p.preparing != nil {
+	if p.offered || p.preparing != nil && !p.preparing.deferrable {
 		return
 	}
 	if p.offerIn--; p.offerIn > 0 {

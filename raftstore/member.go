@@ -39,7 +39,7 @@ func sameEpoch(a, b *metapb.RegionEpoch) bool {
 func (p *peer) obey(region *metapb.Region, resp *pdpb.RegionHeartbeatResponse) {
 	switch {
 	case resp.TransferLeader != nil:
-		p.transferLeader(resp.TransferLeader.Peer.GetId())
+		p.startTransfer(resp.TransferLeader.Peer.GetId(), storage.IsDeferrable(resp.TransferLeader))
 	case resp.ChangePeer != nil:
 		p.changePeer(region, resp.ChangePeer)
 	case resp.ChangePeerV2 != nil:
@@ -52,12 +52,16 @@ func (p *peer) obey(region *metapb.Region, resp *pdpb.RegionHeartbeatResponse) {
 }
 
 // transferLeader offers leadership to another voter, after the observer has had its time.
-func (p *peer) transferLeader(to uint64) {
+func (p *peer) transferLeader(to uint64) { p.startTransfer(to, false) }
+
+// startTransfer is transferLeader. The observer may refuse a deferrable transfer, and any other one replaces it.
+func (p *peer) startTransfer(to uint64, deferrable bool) {
+	busy := p.preparing != nil && !p.preparing.waits && (deferrable || !p.preparing.deferrable)
 	m := peerByID(p.region.Load(), to)
-	if m == nil || m.Role != metapb.PeerRole_Voter || to == p.id || p.preparing != nil && !p.preparing.waits {
+	if m == nil || m.Role != metapb.PeerRole_Voter || to == p.id || busy {
 		return
 	}
-	p.preparing = &transfer{to: to, term: p.term, waits: !p.keepsUp(to)}
+	p.preparing = &transfer{to: to, term: p.term, waits: !p.keepsUp(to), deferrable: deferrable}
 	if !p.preparing.waits {
 		p.prepareTransfer()
 	}
@@ -65,9 +69,10 @@ func (p *peer) transferLeader(to uint64) {
 
 // transfer is an offer of leadership that the observer prepares for, once the successor keeps up.
 type transfer struct {
-	to, term uint64
-	waits    bool // for the successor
-	ticks    int
+	to, term   uint64
+	waits      bool // for the successor
+	deferrable bool
+	ticks      int
 }
 
 // transferLagMax is how many entries a successor may lack.
@@ -89,11 +94,18 @@ func (p *peer) keepsUp(id uint64) (ok bool) {
 func (p *peer) prepareTransfer() {
 	t, region := p.preparing, p.region.Load()
 	p.store.sup.goRun(func() {
-		p.store.observer.BeforeTransfer(region, t.term)
+		ready := !t.deferrable || p.store.observer.Drain(region, t.term)
+		if ready {
+			p.store.observer.BeforeTransfer(region, t.term)
+		}
 		p.loop.post(func(l *writeLoop) {
-			if p.preparing == t {
+			switch {
+			case p.preparing != t:
+			case ready:
 				p.finishPreparing()
 				l.touch(p)
+			default:
+				p.preparing = nil
 			}
 		})
 	})

@@ -93,6 +93,10 @@ func (mg *merger) MergeRegion(ctx context.Context, at storage.Region, target *me
 func (mg *merger) prepareMerge(ctx context.Context, p *peer, source *metapb.Region, t *peer, target *metapb.Region) error {
 	term, epoch := p.role.Load().term, source.RegionEpoch
 	mg.observer.OnLeader(source, term) // it may not have been told yet, and what it does then is to hold for the target, too
+	if targetTerm := t.role.Load().term; !mg.observer.Drain(source, term) || !mg.observer.Drain(target, targetTerm) {
+		mg.leaders.notifyLeader(source, term)
+		return fmt.Errorf("%w: transactions have locks in region %d or %d", errNotMergeable, source.Id, target.Id)
+	}
 	mg.observer.BeforeTransfer(source, term)
 	payload, err := encodePrepareMerge(target, t.applied.Load(), epoch.Version, epoch.ConfVer)
 	if err == nil {

@@ -26,6 +26,8 @@ type witness struct {
 	hold      chan struct{}      // not nil: what BeforeTransfer waits for
 	asked     chan uint64        // gets the term when it begins to wait
 	before    []uint64           // terms of BeforeTransfer
+	drains    int                // calls of Drain
+	locked    bool               // Drain refuses
 	splits    []raftstore.Split
 	onSplit   func(raftstore.Split)
 	onErase   func([]storage.Modify) func()
@@ -66,6 +68,13 @@ func (w *witness) OnSplit(s raftstore.Split) {
 	w.splits = append(w.splits, s)
 	w.mu.Unlock()
 	w.onSplit(s)
+}
+
+func (w *witness) Drain(*metapb.Region, uint64) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.drains++
+	return !w.locked
 }
 
 func (w *witness) OnMerge(_, _ *metapb.Region) {}
@@ -153,6 +162,45 @@ func TestTransferWaitsForObserver(t *testing.T) {
 	})
 	require.Equal(t, "1", c.read(1, "a"))
 	require.Empty(t, c.watch.asked)
+}
+
+// The observer can put off a deferrable transfer, but no other.
+func TestDeferrableTransfer(t *testing.T) {
+	c := replicated(t, raftstore.Config{})
+	c.awaitLeader(1)
+	w := c.watch
+	transfer := func(deferrable bool) (drains, prepared int) {
+		if from, to := c.successor(); from != nil {
+			order := &pdpb.TransferLeader{Peer: to}
+			if deferrable {
+				storage.SetDeferrable(order)
+			}
+			from.store.Operator(&pdpb.RegionHeartbeatResponse{RegionId: 1, TransferLeader: order})
+		}
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return w.drains, len(w.before)
+	}
+	setLocked := func(locked bool) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.locked, w.before = locked, nil
+	}
+	isPrepared := func(deferrable bool) func() bool {
+		return func() bool {
+			_, prepared := transfer(deferrable)
+			return prepared > 0
+		}
+	}
+	setLocked(true)
+	c.eventually("refused twice", func() bool {
+		drains, _ := transfer(true)
+		return drains > 2
+	})
+	require.False(t, isPrepared(true)())
+	c.eventually("forced", isPrepared(false))
+	setLocked(false)
+	c.eventually("allowed", isPrepared(true))
 }
 
 // Whoever has prepared for the end of a leadership hears that it lasts.

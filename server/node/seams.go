@@ -88,6 +88,10 @@ func (o *observer) BeforeTransfer(region *metapb.Region, term uint64) {
 	}
 }
 
+func (o *observer) Drain(region *metapb.Region, term uint64) bool {
+	return o.txn.DrainRanges(o.ctx, region, term)
+}
+
 func (o *observer) OnSplit(s raftstore.Split) {
 	o.txn.Split(s.RegionID, s.Term, s.Regions, s.FirstTerm)
 }

@@ -478,7 +478,7 @@ func (l *lockCall) isLivePrimary(lock *kvrpcpb.LockInfo) bool {
 }
 
 // confirmLocks is the commit of a transaction without writes. What it has read under its locks is consistent only if it has held
-// them all the time. A reader that finds the transaction dead removes the primary lock first.
+// them all the time.
 func (t *Txn) confirmLocks(ctx context.Context) error {
 	if s := t.speculation; s != nil && s.failure == nil && t.HasRanges() { // one request checks both
 		t.ProtectRanges([]RangeLock{{KeyRange: pointRange(s.key)}}, t.startTS)
@@ -495,11 +495,7 @@ func (t *Txn) confirmLocks(ctx context.Context) error {
 	if err := t.confirmReads(ctx); err != nil || !t.pess.locks() {
 		return err
 	}
-	alive, err := t.c.beat(ctx, t.startTS, t.pess.primary, func() uint64 { return 0 })
-	if err == nil && !alive {
-		return ErrRolledBack
-	}
-	return err
+	return t.confirmKeyLocks(ctx)
 }
 
 // locked lists the keys whose locks the transaction holds.

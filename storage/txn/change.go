@@ -249,6 +249,11 @@ func (c *command) rollbackLock(key []byte, l *mvcc.Lock, protected bool) (commit
 	if err != nil {
 		return 0, err
 	}
+	if l.ForUpdateTS != 0 { // nobody has acted on the prewrite of an optimistic transaction
+		if err := c.noteReleased(key, l); err != nil {
+			return 0, err
+		}
+	}
 	c.dropValue(key, l)
 	c.deleteLock(key, l)
 	switch o.Fate {

@@ -133,6 +133,7 @@ func (m *Manager) Lose(regionID uint64, left *metapb.Region) {
 // Resume keeps locks in memory again: the leadership in term lasts after all, or the split is done.
 func (m *Manager) Resume(regionID, term uint64) {
 	m.memory.unseal(regionID, term)
+	m.rangeLocks.reopen(regionID, term)
 }
 
 // seal lets no further locks in. A leadership later than the one known ends that.

@@ -28,7 +28,7 @@ import (
 //	earlier, or before a merge may have been lost at any time
 
 // grantHistory is an upper bound of what one leadership of a region has granted without leaving a changed version: the ranges of
-// searches, and the keys that a transaction commits without changing them.
+// searches, and the keys that a transaction commits without changing them, or releases without a commit.
 type grantHistory struct {
 	term   uint64
 	began  time.Time
@@ -199,6 +199,20 @@ func (p *prewrite) checkHistory(c *command, k *prewriteKey) error {
 		return p.unlessCommitted(c, k, err)
 	}
 	return err
+}
+
+// noteReleased adds a lock on a key, which ends without a commit, to the history.
+func (c *command) noteReleased(encoded []byte, l *mvcc.Lock) error {
+	key, err := mvcc.DecodeKey(nil, encoded)
+	if err != nil {
+		return err
+	}
+	point := intentsOn([][]byte{key})
+	if point[0].Mode = storage.RangeExclusive; l.Shared {
+		point[0].Mode = storage.RangeShared
+	}
+	c.m.rangeLocks.noteGranted(c.leads, l.StartTS, point)
+	return nil
 }
 
 // Merge is called when a region that is led here is about to get the keys of another one; see Concurrency.Extend. Both lose their

@@ -157,3 +157,21 @@ func TestGrantHistoryIsAnUpperBound(t *testing.T) {
 		require.Equal(t, tables > pastGrantsMax, h.conflicts(9, point(1000)))
 	}
 }
+
+// A rival that has had the lock of a key leaves no version if it releases the lock without a commit.
+func TestReleasedKeyLockInterrupts(t *testing.T) {
+	second := func(n int64) uint64 { return tso.Compose(1000*n, 0) }
+	s, w := newLedStore(t)
+	s.term++
+	w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, second(100), 10*time.Second)
+	old, rival := second(95), second(101)
+	require.Nil(t, w.lock(rival, -1, "b"))
+	require.Nil(t, w.lockShared(rival, -1, "d"))
+	w.unlockNow(rival, "b")
+	w.unlockNow(rival, "d")
+	require.False(t, w.interruptedKey(old, "a"))
+	require.True(t, w.interruptedKey(old, "b"))
+	require.True(t, w.interruptedRange(old, "b", "c"))
+	require.False(t, w.interruptedRange(old, "c", "e"), "both are shared")
+	require.True(t, w.interruptedKey(old, "d"))
+}

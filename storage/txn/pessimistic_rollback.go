@@ -57,8 +57,12 @@ func (m *Manager) unlock(ctx context.Context, req *kvrpcpb.PessimisticRollbackRe
 			if err != nil {
 				return err
 			}
-			if lock != nil && undoes(req, lock) {
-				c.deleteLock(k.encoded, lock)
+			if lock == nil || !undoes(req, lock) {
+				continue
+			}
+			c.deleteLock(k.encoded, lock)
+			if err := c.noteReleased(k.encoded, lock); err != nil {
+				return err
 			}
 		}
 		return nil

@@ -21,7 +21,7 @@ import (
 // Range locks are never replicated. They belong to one leadership of their region, follow it through a split, and are lost when it
 // ends, when the region merges, and when their time to live has passed. A full table grants locks without keeping them. All that
 // is safe, because a transaction checks its ranges at commit, and only skips those that the table has held throughout. See also
-// lostlocks.go.
+// lostlocks.go and drain.go.
 //
 // Invariants:
 //   - No transaction holds a lock on a key or range that conflicts with a shared or exclusive range lock of another one.
@@ -40,6 +40,7 @@ type rangeTable struct {
 	regions map[uint64]*regionRanges
 	byTxn   map[uint64][]*rangeHolder
 	waiters []*rangeWaiter // in the order of their arrival
+	closed  []closure      // see drain.go
 	// released is a ring of the last transactions that have released their locks. A request that arrives late gets none.
 	released     [256]uint64
 	releasedNext int
@@ -272,7 +273,7 @@ func (t *rangeTable) grant(
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	region, stale := t.of(at)
-	if stale {
+	if stale || t.isClosed(at) && region.holder(txn) == nil {
 		return nil, nil, staleCommand(at.region)
 	}
 	if blockers = region.blockers(txn, ranges); len(blockers) > 0 || slices.Contains(t.released[:], txn) {

@@ -98,7 +98,7 @@ func (s *statusCheck) run(c *command) error {
 	case lock.Type == mvcc.LockPessimistic && s.req.ResolvingPessimisticLock:
 		c.deleteLock(s.key.encoded, lock)
 		s.resp.Action = kvrpcpb.Action_TTLExpirePessimisticRollback
-		return nil
+		return c.noteReleased(s.key.encoded, lock)
 	default:
 		s.resp.Action = kvrpcpb.Action_TTLExpireRollback
 		_, err := c.rollbackLock(s.key.encoded, lock, true)

@@ -280,6 +280,9 @@ func (n *node) BeforeTransfer(region *metapb.Region, term uint64) {
 	_ = n.manager.HandOver(ctx, region, term) // pessimistic locks may be lost
 }
 
+// Drain implements raftstore.Observer. It never waits, so that merges lose range locks as often as possible.
+func (n *node) Drain(*metapb.Region, uint64) bool { return true }
+
 // OnSplit implements raftstore.Observer.
 func (n *node) OnSplit(s raftstore.Split) {
 	n.manager.Split(s.RegionID, s.Term, s.Regions, s.FirstTerm)

@@ -31,7 +31,7 @@ func (p planner) followWorkload(r *cluster.Region, store uint64) *operator {
 	switch from, peer := r.Leader.StoreId, r.PeerOn(store); {
 	case from == store:
 	case peer != nil && p.mayTransfer(from, store):
-		return transferLeader(affinityDesc, peer)
+		return deferrableTransfer(affinityDesc, peer)
 	case peer == nil && p.isHealthy(r) && p.mayCopy(r, store, copiesMax/2):
 		return p.moveReplica(affinityDesc, from, store)
 	}

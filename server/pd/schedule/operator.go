@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"slices"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/eraftpb"
@@ -8,6 +9,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
 	"github.com/scree-db/scree/server/pd/cluster"
+	"github.com/scree-db/scree/storage"
 )
 
 // operator is one scheduling step for a region. It is resent with every heartbeat until the region's membership or leader changes,
@@ -66,4 +68,21 @@ func removePeer(desc string, p *metapb.Peer) *operator {
 func transferLeader(desc string, p *metapb.Peer) *operator {
 	return &operator{desc: desc, to: p.StoreId,
 		command: &pdpb.RegionHeartbeatResponse{TransferLeader: &pdpb.TransferLeader{Peer: p}}}
+}
+
+// deferrableTransfer is a transferLeader that only improves the balance. The store makes it once no transaction loses locks by it.
+func deferrableTransfer(desc string, p *metapb.Peer) *operator {
+	op := transferLeader(desc, p)
+	storage.SetDeferrable(op.command.TransferLeader)
+	return op
+}
+
+// deferLeaving makes op, which moves the leader of r off a replica that is to be removed, deferrable if the move only improves
+// the balance. op may be nil.
+func (p planner) deferLeaving(r *cluster.Region, op *operator) *operator {
+	optional := []string{"balance-replica", hotDesc, tableDesc, affinityDesc, "merge-region"}
+	if m := p.moves[r.Meta.Id]; op != nil && m != nil && slices.Contains(optional, m.desc) {
+		storage.SetDeferrable(op.command.TransferLeader)
+	}
+	return op
 }

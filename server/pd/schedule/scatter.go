@@ -141,7 +141,10 @@ func (p planner) scatterRegion(r *cluster.Region) (op *operator, mayBalance bool
 		}
 	}
 	if m := r.PeerOn(t.leader); m != nil && m.Id != r.Leader.Id && p.MayLead(r, m) {
-		return transferLeader(t.desc, m), false
+		if t.desc == ScatterDesc { // a client waits for it
+			return transferLeader(t.desc, m), false
+		}
+		return deferrableTransfer(t.desc, m), false
 	}
 	t.isOver = true
 	return nil, false
