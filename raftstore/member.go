@@ -101,11 +101,16 @@ func (p *peer) prepareTransfer() {
 		p.loop.post(func(l *writeLoop) {
 			switch {
 			case p.preparing != t:
-			case ready:
+			case !ready:
+				p.preparing = nil
+			case t.deferrable && p.region.Load().RegionEpoch.Version != region.RegionEpoch.Version:
+				p.preparing = nil // a split or merge has let transactions in again
+				if !p.stopped && p.isLeader {
+					p.store.leaders.notifyLeader(p.descriptor(), p.term)
+				}
+			default:
 				p.finishPreparing()
 				l.touch(p)
-			default:
-				p.preparing = nil
 			}
 		})
 	})

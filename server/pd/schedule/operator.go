@@ -1,7 +1,6 @@
 package schedule
 
 import (
-	"slices"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/eraftpb"
@@ -77,11 +76,11 @@ func deferrableTransfer(desc string, p *metapb.Peer) *operator {
 	return op
 }
 
-// deferLeaving makes op, which moves the leader of r off a replica that is to be removed, deferrable if the move only improves
-// the balance. op may be nil.
+// deferLeaving makes op, which moves the leader of r off a replica that is to be removed, deferrable unless that store is being
+// removed or is nearly full. op may be nil.
 func (p planner) deferLeaving(r *cluster.Region, op *operator) *operator {
-	optional := []string{"balance-replica", hotDesc, tableDesc, affinityDesc, "merge-region"}
-	if m := p.moves[r.Meta.Id]; op != nil && m != nil && slices.Contains(optional, m.desc) {
+	s, m := p.Stores[r.Leader.StoreId], p.moves[r.Meta.Id]
+	if op != nil && s != nil && s.Serving() && (m == nil || m.desc != "relieve-store") {
 		storage.SetDeferrable(op.command.TransferLeader)
 	}
 	return op
