@@ -2,6 +2,7 @@ package spatial
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/peterstace/simplefeatures/geom"
 )
@@ -78,13 +79,27 @@ func Crosses(a, b Value) (holds, defined bool, err error) {
 }
 
 // Overlaps reports whether two shapes have a common part of their own dimension, and neither covers the other. It is not defined
-// for different dimensions.
+// for different dimensions. A collection of several dimensions is refused, because MySQL's result for it is not the standard's.
 func Overlaps(a, b Value) (holds, defined bool, err error) {
 	if a.dimension != b.dimension {
 		return false, false, nil
 	}
+	if a.Kind() == Collection || b.Kind() == Collection {
+		g, h, err := shapesOf(a, b)
+		if err != nil {
+			return false, true, err
+		}
+		if mixesDimensions(g) || mixesDimensions(h) {
+			return false, true, a.function.errUnsupported("of a collection with members of several dimensions")
+		}
+	}
 	holds, err = relate(a, b, string("012"[a.dimension])+"*T***T**")
 	return holds, true, err
+}
+
+func mixesDimensions(g geom.Geometry) bool {
+	parts := slices.DeleteFunc(g.Dump(), geom.Geometry.IsEmpty)
+	return slices.ContainsFunc(parts, func(part geom.Geometry) bool { return part.Dimension() != parts[0].Dimension() })
 }
 
 // Contains reports whether a has all points of b, and not only in its boundary.

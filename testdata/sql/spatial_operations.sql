@@ -129,3 +129,10 @@ OK, 2 rows affected
 WGS 84 / Pseudo-Mercator	3857
 1	LINESTRING(1000 2000,4000 6000)	5000	3857	3857
 ERROR 3705
+
+# MySQL ignores the members of lower dimension, against the standard.
+ours
+SELECT ST_Overlaps(ST_GeomFromText('POLYGON((0 0,4 0,0 4,0 0))'),
+  ST_GeomFromText('GEOMETRYCOLLECTION(POINT(5 5),POLYGON((0 0,1 0,1 1,0 0)))'));
+----
+ERROR 1235
