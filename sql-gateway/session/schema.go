@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
@@ -86,7 +87,7 @@ func (t tables) current(db, name string, checkLocks func(*schema.Table) error) (
 			return nil, planError(err)
 		}
 		if def.Virtual {
-			return def, nil
+			return infoschema.InMode(def, s.vars.Compatibility()), nil
 		}
 		if err := checkLocks(def); err != nil {
 			return nil, planError(err)
@@ -124,7 +125,7 @@ func (t tables) historicalTable(schema *schema.Snapshot, db, name string) (*sche
 		return nil, planError(err)
 	}
 	if def.Virtual || def.View != nil {
-		return def, nil
+		return infoschema.InMode(def, t.e.s.vars.Compatibility()), nil
 	}
 	if err := t.use(def); err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"math"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -114,6 +115,68 @@ func TestSystemColumns(t *testing.T) {
 	}
 	for pattern, isUnused := range unused {
 		assert.False(t, isUnused, "the exemption %s matches nothing that is missing", pattern)
+	}
+}
+
+// recordedTextTypes has a line for each column of MySQL 8.4's system tables that distinguishes case: its name, and the members if
+// it is an ENUM.
+const recordedTextTypes = "testdata/system_text.tsv"
+
+// caselessColumns matches the columns that ignore case although MySQL's do not.
+var caselessColumns = regexp.MustCompile(`(?i)` + strings.Join([]string{
+	// So do MySQL's with lower_case_table_names = 2, which the cluster reports.
+	`(_catalog|_schema|\.db|(catalog|schema|table|view)_name|_object_table)$`,
+	// Names of columns ignore case in statements.
+	`\.column_name$`,
+	// These are empty, or describe processes.
+	`\.(files|func|tablespaces_extensions)\.|\.tablespace_name$|^performance_schema\.replication_|^sys\.`,
+}, "|"))
+
+// TestSystemTextTypes checks that in MySQL mode the text of system tables distinguishes case, and is an ENUM, where that of MySQL 8.4
+// does. With -judge, it records those columns instead.
+func TestSystemTextTypes(t *testing.T) {
+	parallel(t)
+	const query = `SELECT LOWER(CONCAT_WS('.', table_schema, table_name, column_name)) name, collation_name LIKE '%bin',
+		IF(data_type = 'enum', column_type, '') FROM information_schema.columns
+		WHERE table_schema IN ('information_schema', 'mysql', 'performance_schema', 'sys') AND collation_name IS NOT NULL ORDER BY name`
+	var db *sql.DB
+	if *judge != "" {
+		db = server(t)
+	} else {
+		db = testcluster.Start(t, testcluster.Options{Mode: compat.MySQL}).DB
+	}
+	rows, err := db.QueryContext(t.Context(), query)
+	require.NoError(t, err)
+	defer rows.Close()
+	var exact []string
+	text := map[string]bool{}
+	for rows.Next() {
+		var name, members string
+		var binary bool
+		require.NoError(t, rows.Scan(&name, &binary, &members))
+		if text[name] = true; binary && !caselessColumns.MatchString(name) {
+			exact = append(exact, strings.TrimSpace(name+"\t"+members))
+		}
+	}
+	require.NoError(t, rows.Err())
+	if *judge != "" {
+		require.NoError(t, os.WriteFile(recordedTextTypes, []byte(strings.Join(exact, "\n")+"\n"), 0o644))
+		return
+	}
+	recorded, err := os.ReadFile(recordedTextTypes)
+	require.NoError(t, err)
+	for line := range strings.Lines(string(recorded)) {
+		if name, _, _ := strings.Cut(strings.TrimSpace(line), "\t"); text[name] {
+			assert.True(t, slices.Contains(exact, strings.TrimSpace(line)), "missing: %s", line)
+		}
+	}
+	columns, err := os.ReadFile(recordedColumns)
+	require.NoError(t, err)
+	for _, line := range exact {
+		table := line[:strings.LastIndex(strings.Fields(line)[0], ".")]
+		if strings.Contains(strings.ToLower(string(columns)), table+"\t") { // MySQL has the table
+			assert.True(t, strings.Contains(string(recorded), line+"\n"), "MySQL's ignores case: %s", line)
+		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -86,9 +87,10 @@ func (s *Statement) queryColumns(query ast.ResultSetNode) ([]*schema.Column, err
 }
 
 // recollateSystemText gives the copy of a system table's text column the default collation, with MySQL compatibility. The copy is
-// an ordinary column, so the system table's collation would conflict with that of the other tables.
+// an ordinary column, so the system table's collation would conflict with that of the other tables. A binary one does not.
 func (s *Statement) recollateSystemText(f logical.Field, ft *tipb.FieldType) error {
-	if f.Origin == nil || !f.Origin.Virtual || !schema.HasCollation(ft) || s.Vars.Compatibility() != compat.MySQL {
+	if f.Origin == nil || !f.Origin.Virtual || !schema.HasCollation(ft) || value.IsBinary(ft.Collate) ||
+		s.Vars.Compatibility() != compat.MySQL {
 		return nil
 	}
 	co, err := schema.DefaultCollation(ft.Charset, s.Vars.Text)

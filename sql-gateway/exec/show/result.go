@@ -39,7 +39,7 @@ func NewResult(names ...string) *Result {
 		case '@':
 			name, ft = name[1:], numberType(column.TypeDatetime, 19)
 		}
-		t.Fields[i] = logical.Field{Name: name, OrigName: name, Type: ft, System: true}
+		t.Fields[i] = logical.Field{Name: name, OrigName: name, Type: ft, Yields: ft.Tp == column.TypeVarchar}
 	}
 	return t
 }

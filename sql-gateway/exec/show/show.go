@@ -10,6 +10,7 @@ package show
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -18,6 +19,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -177,7 +179,27 @@ func describe(src Source, stmt *ast.ShowStmt) (k handler, t *Result, err error) 
 			return k, nil, err
 		}
 	}
-	return k, NewResult(names...), nil
+	t = NewResult(names...)
+	if src.Compatibility() == compat.MySQL {
+		for i, f := range t.Fields {
+			if slices.Contains(exactColumns[stmt.Tp], f.Name) {
+				t.Fields[i].Type = infoschema.ExactText(f.Type)
+			}
+		}
+	}
+	return k, t, nil
+}
+
+// exactColumns are the columns that distinguish case in MySQL mode, as those of information_schema do that they show.
+var exactColumns = map[ast.ShowStmtType][]string{
+	ast.ShowTables:          {"Table_type"},
+	ast.ShowTableStatus:     {"Row_format"},
+	ast.ShowColumns:         {"Type", "Key", "Default", "Comment"},
+	ast.ShowIndex:           {"Index_type", "Index_comment", "Expression"},
+	ast.ShowTriggers:        {"Event", "Statement", "Timing", "Definer"},
+	ast.ShowProcedureStatus: {"Type", "Definer", "Security_type", "Comment"},
+	ast.ShowFunctionStatus:  {"Type", "Definer", "Security_type", "Comment"},
+	ast.ShowEvents:          {"Definer", "Interval field", "Status"},
 }
 
 // dbName returns the database name in the statement, or else the current database.

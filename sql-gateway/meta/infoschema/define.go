@@ -14,7 +14,7 @@ import (
 // Name is the name of the database.
 const Name = "information_schema"
 
-// caseless is the collation of all strings here: utf8mb4_general_ci. It yields to those of other columns; see bind.asSystemText.
+// caseless is the collation of strings here, utf8mb4_general_ci, unless InMode replaces it. It yields to those of other columns.
 const caseless = -45
 
 // Tables makes the definitions, for catalog.Options.Virtual.

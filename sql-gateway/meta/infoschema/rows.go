@@ -219,6 +219,14 @@ func appendValue(b *column.Builder, v any) error {
 	case nil:
 		b.AppendNull()
 	case string:
+		if b.Type.Tp == column.TypeEnum {
+			at := slices.Index(b.Type.Elems, v)
+			if at < 0 {
+				return fmt.Errorf("%q is not a member of the ENUM", v)
+			}
+			b.AppendUint64(uint64(at) + 1)
+			return nil
+		}
 		text := []byte(v)
 		if b.Type.Tp == column.TypeJSON {
 			binary, err := value.ParseJSON(text)

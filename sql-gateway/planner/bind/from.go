@@ -217,11 +217,10 @@ func (b *builder) newScan(t *schema.Table, alias string) *logical.Scan {
 		if c.IsVirtual() {
 			continue // see projectVirtualColumns
 		}
-		s.Cols = append(s.Cols, b.NewColumn(c.Type, strings.ToLower(alias+"."+c.Name)))
-		s.Offsets = append(s.Offsets, i)
-		if t.Virtual {
-			asSystemText(s.Cols[len(s.Cols)-1])
-		}
+		col := b.NewColumn(c.Type, strings.ToLower(alias+"."+c.Name))
+		// In MySQL, most text of system tables is utf8mb3, and so yields to the utf8mb4 columns of users.
+		col.Yields = t.Virtual && scalar.EvalOf(c.Type) == scalar.EvalString
+		s.Cols, s.Offsets = append(s.Cols, col), append(s.Offsets, i)
 	}
 	if t.IntHandle < 0 && !t.CommonHandle && !t.Virtual {
 		ft := scalar.WithFlag(scalar.IntType(), column.FlagNotNull, 0)

@@ -51,9 +51,6 @@ func rowClause(b *builder, columns []logical.Field, values map[string]int) (*cla
 	for i, f := range columns {
 		cols[i] = b.NewColumn(f.Type, strings.ToLower(f.Name))
 		cols[i].Yields = f.Yields
-		if f.System {
-			asSystemText(cols[i])
-		}
 		sc.names = append(sc.names, &name{
 			col: cols[i], db: strings.ToLower(f.DB), table: strings.ToLower(f.Table), attr: strings.ToLower(f.Name), label: f.Name,
 			origDB: f.DB, origTable: f.OrigTable, origName: f.OrigName, guard: f.Guard, guardedAs: f.OrigName,

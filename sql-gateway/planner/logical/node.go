@@ -540,8 +540,6 @@ type Field struct {
 	InComputingView bool
 	// Yields is scalar.Column.Yields.
 	Yields bool
-	// System is set for a column of SHOW, whose text is compared like that of a system table.
-	System bool
 }
 
 // Mapping has what the columns that are computed stand for.
