@@ -6,8 +6,10 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // FunctionWriters reports which stored functions have side effects. The Vars of a Context may implement it.
@@ -47,22 +49,26 @@ func (b *builder) warnOfEarlyCalls(s *ast.SelectStmt, from logical.Node) {
 	}
 }
 
-// warnOfEarlySubquery warns if it may matter that a subquery runs before the expression that it is part of. r is its plan, and at
-// its position.
-func (c *clause) warnOfEarlySubquery(sub ast.Node, r *rel, at position) {
+// checkEarlySubquery warns if it may matter that a subquery runs before the expression that it is part of. r is its plan, and at
+// its position. In MySQL mode, a subquery that may miss an assignment is refused.
+func (c *clause) checkEarlySubquery(sub ast.Node, r *rel, at position) error {
 	b := c.b
-	if !b.Acts || b.vars == nil || c.inlinedEffect(r) != nil {
-		return
+	if b.vars == nil || c.inlinedEffect(r) != nil {
+		return nil
 	}
 	hasRows := c.where == "field list" && len(c.scope.sources) > 0
 	switch all := b.vars.find(); {
 	case all.writes != nil && usesOf(sub).readsFrom(all):
+		if scalar.ModeOf(b.ctx.Vars) == compat.MySQL {
+			return sqlerr.NotSupported("a subquery in the %s that reads a variable that the statement assigns outside of it", c.where)
+		}
 		b.warn(mysql.ErrUnknown, "A subquery reads a variable that the statement assigns outside of it, and may not see the "+
 			"value of the current row; use a column, a window function or WITH RECURSIVE")
-	case (at.branch || hasRows && b.isIndependent(r.node)) && b.planChangesState(r.node):
+	case b.Acts && (at.branch || hasRows && b.isIndependent(r.node)) && b.planChangesState(r.node):
 		b.warn(mysql.ErrUnknown, "A subquery with side effects runs before the expression that contains it, "+
 			"however often that needs its result")
 	}
+	return nil
 }
 
 // planChangesState reports whether changesState holds for an expression in the plan n.

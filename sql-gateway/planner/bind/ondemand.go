@@ -5,12 +5,14 @@ import (
 	"strconv"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // A subquery normally runs before the expression that contains it: once, or as a join. One that exchanges values with its query
@@ -60,7 +62,7 @@ func selectsOneValue(sub *ast.SubqueryExpr) bool {
 	return ok && s.Fields != nil && len(s.Fields.Fields) == 1 && s.Fields.Fields[0].WildCard == nil
 }
 
-// valueSubquery is subquery for a scalar subquery or EXISTS. args is nil unless it has to run on demand.
+// valueSubquery is subquery for one that can run on demand. args is nil unless it has to run on demand.
 func (c *clause) valueSubquery(sub ast.ExprNode) (r *rel, args *subqueryArgs, err error) {
 	if !c.canRunOnDemand() {
 		r, err = c.subquery(sub)
@@ -75,8 +77,7 @@ func (c *clause) valueSubquery(sub ast.ExprNode) (r *rel, args *subqueryArgs, er
 	}
 	own := usesOf(sub)
 	if args.params == nil && (c.inlinedEffect(r) != nil || !c.readsAssignment(sub) && !c.assignsForEachRow(own, r)) {
-		c.warnOfEarlySubquery(sub, r, at)
-		return r, nil, nil
+		return r, nil, c.checkEarlySubquery(sub, r, at)
 	}
 	if len(c.b.Functions) == 0 { // a stored function may assign any variable
 		args.passVariables(c.b, r.node, own)
@@ -145,6 +146,56 @@ func (b *builder) callSubquery(r *rel, args *subqueryArgs, exists bool) (*scalar
 	}
 	s.Params, b.scalars = args.params, append(b.scalars, s)
 	return b.SubqueryCall(len(b.scalars)-1, s.Out[0], args.values)
+}
+
+// compareOnDemand builds left op ANY (sub), or op ALL, for a subquery that readsAssignment. It becomes a scalar subquery that has
+// left among its arguments, and aggregates the comparisons.
+func (c *clause) compareOnDemand(left ast.ExprNode, op scalar.CmpOp, all bool, sub ast.ExprNode) (*scalar.Expr, error) {
+	row, err := c.operand(left)
+	if err != nil {
+		return nil, err
+	}
+	r, args, err := c.valueSubquery(sub)
+	if err != nil {
+		return nil, err
+	}
+	if args == nil { // the subquery is one expression with side effects
+		args = new(subqueryArgs)
+	}
+	if (op != scalar.CmpEQ || all) && len(row.values) != 1 {
+		return nil, sqlerr.New(mysql.ErrOperandColumns, 1)
+	}
+	if err := row.shape.check(flatShape(len(r.cols))); err != nil {
+		return nil, err
+	}
+	operands, pairs := new(subqueryArgs), make([]*scalar.Expr, len(r.cols))
+	for i, e := range row.values {
+		if e, err = c.finish(e); err != nil {
+			return nil, err
+		}
+		if !e.IsConst() {
+			e = operands.pass(c.b, e)
+		}
+		if pairs[i], err = c.b.Compare(op, e, scalar.Ref(r.cols[i])); err != nil {
+			return nil, err
+		}
+	}
+	// The left side is evaluated first, as it may assign a variable that the subquery reads.
+	operands.params, operands.values = append(operands.params, args.params...), append(operands.values, args.values...)
+	extreme := ast.AggFuncMax
+	if all {
+		extreme = ast.AggFuncMin
+	}
+	node, found, err := c.b.summarize(r.node, scalar.JoinAnd(pairs), extreme)
+	if err != nil {
+		return nil, err
+	}
+	verdict, err := c.b.quantified(found[0], found[1], found[2], all)
+	if err != nil {
+		return nil, err
+	}
+	p := c.b.newProject(node, []*scalar.Expr{verdict})
+	return c.b.callSubquery(&rel{node: p, cols: p.Out}, operands, false)
 }
 
 // assignsVariable reports whether e assigns a user variable, or calls a subquery that may.

@@ -19,13 +19,13 @@ import (
 // subquery builds the query of a subquery expression, which may refer to the clause's names.
 func (c *clause) subquery(node ast.ExprNode) (*rel, error) {
 	r, at, err := c.bindSubquery(node)
-	if err == nil {
-		c.warnOfEarlySubquery(node, r, at)
+	if err != nil {
+		return nil, err
 	}
-	return r, err
+	return r, c.checkEarlySubquery(node, r, at)
 }
 
-// bindSubquery is subquery without warnings. It also returns the subquery's position.
+// bindSubquery is subquery without checkEarlySubquery. It also returns the subquery's position.
 func (c *clause) bindSubquery(node ast.ExprNode) (*rel, position, error) {
 	sub, ok := astutil.Unparen(node).(*ast.SubqueryExpr)
 	if !ok {
@@ -218,12 +218,13 @@ func (c *clause) conjunct(node ast.ExprNode) (joined bool, err error) {
 			return c.existsJoin(n, not != n.Not)
 		}
 	case *ast.PatternInExpr:
-		if n.Sel == nil {
+		if n.Sel == nil || c.readsAssignment(n.Sel) {
 			return false, nil
 		}
 		return true, c.inJoin(n.Expr, n.Sel, not != n.Not)
 	case *ast.CompareSubqueryExpr:
 		switch {
+		case c.readsAssignment(n.R):
 		case n.Op == opcode.EQ && !n.All:
 			return true, c.inJoin(n.L, n.R, not)
 		case n.Op == opcode.NE && n.All:
@@ -396,15 +397,22 @@ func (c *clause) inSubquery(n *ast.PatternInExpr) (*scalar.Expr, error) {
 }
 
 func (c *clause) inMark(left, sel ast.ExprNode, not bool) (*scalar.Expr, error) {
-	r, pairs, err := c.inPairs(left, sel)
-	if err != nil {
-		return nil, err
-	}
-	e, err := c.mark(logical.Join{Right: r.node, NullAware: pairs})
+	e, err := c.isIn(left, sel)
 	if err != nil || !not {
 		return e, err
 	}
 	return c.b.Not(e)
+}
+
+func (c *clause) isIn(left, sel ast.ExprNode) (*scalar.Expr, error) {
+	if c.readsAssignment(sel) {
+		return c.compareOnDemand(left, scalar.CmpEQ, false, sel)
+	}
+	r, pairs, err := c.inPairs(left, sel)
+	if err != nil {
+		return nil, err
+	}
+	return c.mark(logical.Join{Right: r.node, NullAware: pairs})
 }
 
 // compareSubquery is x op ANY/ALL (subquery). Orders compare with the extreme, equality with both of them, and mind emptiness and NULLs
@@ -417,6 +425,8 @@ func (c *clause) compareSubquery(n *ast.CompareSubqueryExpr) (*scalar.Expr, erro
 		return c.inMark(n.L, n.R, true)
 	case n.Op == opcode.NullEQ:
 		return nil, sqlerr.NotSupported("%s with ANY or ALL", n.Op)
+	case c.readsAssignment(n.R):
+		return c.compareOnDemand(n.L, scalar.OpcodeCmp[n.Op], n.All, n.R)
 	}
 	left, err := c.build(n.L)
 	if err != nil {
@@ -475,12 +485,22 @@ func (c *clause) equalsAll(left *scalar.Expr, r *rel, not bool) (*scalar.Expr, e
 // extremes aggregates a one-column subquery to its least or greatest value or both, its rows and its values. The order is the one in
 // which left is compared with them: '9' is above '10', but not where numbers are compared.
 func (c *clause) extremes(left *scalar.Expr, r *rel, which ...string) ([]*scalar.Expr, error) {
-	g := &grouping{b: c.b, agg: &logical.Aggregate{Child: r.node}, funcs: map[string]*logical.AggFunc{}}
 	compared, err := c.b.AsComparedWith(scalar.Ref(r.cols[0]), left)
 	if err != nil {
 		return nil, err
 	}
-	value := []*scalar.Expr{compared}
+	node, exprs, err := c.b.summarize(r.node, compared, which...)
+	if err != nil {
+		return nil, err
+	}
+	p := c.b.newProject(node, exprs)
+	return c.scalar(&rel{node: p, cols: p.Out})
+}
+
+// summarize aggregates the rows of n to the named functions of e, the number of rows and the number of values.
+func (b *builder) summarize(n logical.Node, e *scalar.Expr, which ...string) (logical.Node, []*scalar.Expr, error) {
+	g := &grouping{b: b, agg: &logical.Aggregate{Child: n}, funcs: map[string]*logical.AggFunc{}}
+	value := []*scalar.Expr{e}
 	var funcs []*logical.AggFunc
 	for _, name := range which {
 		funcs = append(funcs, &logical.AggFunc{Tp: aggTypes[name], Name: name, Args: slices.Clone(value)})
@@ -492,11 +512,10 @@ func (c *clause) extremes(left *scalar.Expr, r *rel, which ...string) ([]*scalar
 	for i, f := range funcs {
 		var err error
 		if exprs[i], err = g.add(f); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
-	p := c.b.newProject(g.agg, exprs)
-	return c.scalar(&rel{node: p, cols: p.Out})
+	return g.agg, exprs, nil
 }
 
 // quantified decides ANY or ALL by the comparison with the extreme and the counts of rows and of values.
