@@ -47,6 +47,7 @@ type planSettings struct {
 	rangeLocks bool
 	sources    bool // see bind.Context.LocksSources
 	stored     bool
+	strict     bool // see bind.Context.StrictResult
 	markers    int
 	markerKind scalar.MarkerKind // a prepared statement and extracted literals may have the same text
 	expr       expr.Settings
@@ -56,7 +57,7 @@ type planSettings struct {
 
 func settingsOf(ctx *bind.Context) planSettings {
 	s := planSettings{db: ctx.DB, keepsLocks: ctx.KeepsLocks, locksReads: ctx.LocksReads, stored: ctx.Stored, markers: len(ctx.Params)}
-	s.rangeLocks, s.sources, s.markerKind = ctx.RangeLocks, ctx.LocksSources, ctx.Markers
+	s.rangeLocks, s.sources, s.markerKind, s.strict = ctx.RangeLocks, ctx.LocksSources, ctx.Markers, ctx.StrictResult
 	if ctx.Views != nil {
 		s.views = ctx.Views.Generation()
 	}

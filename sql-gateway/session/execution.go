@@ -138,11 +138,11 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		disabled := optimization.ParseKnown(list)
 		e.expr.Flags, e.expr.DisabledRules = e.expr.Flags|disabled.Flags, disabled.Rules
 	}
-	if st.assigns {
+	query, selects := st.node.(*ast.SelectStmt)
+	if st.intoDeclared && selects && query.From == nil && query.Where == nil { // its only work is to compute the values
 		e.assignResult()
 	}
 	e.env = executor.Env{Expr: &e.expr, Memory: &e.memory, Spill: s.gw.Spill, Workers: runtime.GOMAXPROCS(0), Sorted: &m.sorted}
-	_, selects := st.node.(*ast.SelectStmt)
 	e.reads = read.Reader{
 		Gateway: s.gw.Reads, Session: readSession{e}, Context: ctx, State: s.txn, Vars: &s.vars, Exec: &e.env, Group: &s.groups.running,
 		Tally: &m.tally, StartTS: &m.startTS, Selects: selects,
@@ -211,6 +211,7 @@ func (e *execution) initPlanContext(c *bind.Context) {
 		LocksSources: e.sharesNestedReads(),
 		AsOf:         e.s.txn.Historical(), Records: &e.reads, Keys: &e.reads, Shows: e.s.showsColumn, Views: statementViews{e},
 		Params: in.values, ParamTypes: in.types, Markers: e.markerKind(),
+		Stored: e.into != nil || e.selectsInto, StrictResult: e.intoDeclared && e.s.assignsStrictly(),
 	}
 	if c.RangeLocks = e.s.txn.UsesRangeLocks() && !e.hasAsOf; c.RangeLocks {
 		c.KeepsLocks = true // a locking read by itself waits too

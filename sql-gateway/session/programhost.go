@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
@@ -121,8 +122,8 @@ func (h *programHost) discard(ctx context.Context, res *result) error {
 // Query implements interpreter.Host.
 func (h *programHost) Query(ctx context.Context, q *program.SQL, args []interpreter.Value) (interpreter.Rows, error) {
 	st := h.bind(q, args)
-	if sel, ok := q.Node.(*ast.SelectStmt); ok && q.Into != nil && sel.From == nil && sel.Where == nil {
-		st.assigns = !slices.ContainsFunc(q.Into, func(to program.Place) bool { return to.Kind == program.UserVar })
+	if st.selectsInto = q.Into != nil; st.selectsInto {
+		st.intoDeclared = !slices.ContainsFunc(q.Into, func(to program.Place) bool { return to.Kind == program.UserVar })
 	}
 	rows := &programRows{}
 	st.rowSink = func(res *result) error {
@@ -219,6 +220,13 @@ func (h *programHost) Evaluate(
 		err = s.txn.Commit(ctx)
 	}
 	return interpreter.Value{Datum: v.val, Type: v.ft, Hex: isHex}, err
+}
+
+// StrictConditions implements interpreter.Host. As in MySQL, the conditions of a strict program only warn of lost data, unless it
+// runs for a statement that would fail for that.
+func (h *programHost) StrictConditions() bool {
+	isStrict := func(e *execution) bool { return e.expr.Flags&dag.FlagTruncateAsWarning == 0 }
+	return slices.ContainsFunc(h.s.programs.enclosing, isStrict) && h.s.assignsStrictly()
 }
 
 func doStmt(x ast.ExprNode) *ast.DoStmt { return &ast.DoStmt{Exprs: []ast.ExprNode{x}} }

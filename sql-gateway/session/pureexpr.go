@@ -41,13 +41,14 @@ type exprSettings struct {
 	parseSettings
 	zone        *time.Location
 	div, packet int64
+	assigned    bool
 }
 
 // evalPure evaluates a pure expression. It recompiles the expression if the settings or the argument types have changed.
 func (h *programHost) evalPure(q *program.SQL, args []interpreter.Value, assigned bool) (interpreter.Value, error) {
 	s := h.s
 	settings := exprSettings{
-		s.parseSettings(), s.location, s.vars.At(sysvar.DivPrecisionIncrement).Int, s.vars.At(sysvar.MaxAllowedPacket).Int,
+		s.parseSettings(), s.location, s.vars.At(sysvar.DivPrecisionIncrement).Int, s.vars.At(sysvar.MaxAllowedPacket).Int, assigned,
 	}
 	for i := range args {
 		if args[i].Type == nil || args[i].Type.Tp == column.TypeNull {

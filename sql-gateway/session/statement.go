@@ -27,8 +27,8 @@ type statement struct {
 	params []wire.Param
 	// inProgram is true if params are the variables of a stored program.
 	inProgram bool
-	// assigns is true for a stored program's SELECT ... INTO whose only work is to compute the values of its variables.
-	assigns bool
+	// selectsInto is true for a stored program's SELECT ... INTO, and intoDeclared if none of its targets is a user variable.
+	selectsInto, intoDeclared bool
 	// using lists the user variables from which EXECUTE has taken params. byProgram is true if a stored program has run that EXECUTE.
 	using     []string
 	byProgram bool

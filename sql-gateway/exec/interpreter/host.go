@@ -29,6 +29,8 @@ type Host interface {
 	// Evaluate evaluates an expression. assigned is set if the value goes to a variable or parameter of a program, a column of NEW
 	// or a function's result.
 	Evaluate(ctx context.Context, s *program.SQL, args []Value, assigned bool) (Value, error)
+	// StrictConditions reports whether conditions are to be evaluated like assigned values.
+	StrictConditions() bool
 	// Convert converts v to the type of a variable.
 	Convert(ctx context.Context, to *program.Variable, v Value) (Value, error)
 	// Call executes a procedure. It returns one entry per parameter: the final value of an OUT or INOUT parameter, and nil for an

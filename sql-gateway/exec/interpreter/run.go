@@ -128,10 +128,16 @@ func (r *interpreter) executeSimple(ctx context.Context, s program.Statement) er
 	case *program.SQL:
 		return r.sql(ctx, s)
 	case *program.Assign:
-		// the operand of a CASE
-		untyped := s.To.Kind == program.UserVar || s.To.Kind == program.Local && r.Variables[s.To.Index].Type == nil
-		v, err := r.evaluate(ctx, s.Value, !untyped)
+		assigned := s.To.Kind != program.UserVar
+		if s.To.Kind == program.Local && r.Variables[s.To.Index].Type == nil { // the operand of a CASE
+			assigned = r.host.StrictConditions()
+		}
+		v, err := r.evaluate(ctx, s.Value, assigned)
 		if err != nil {
+			// MySQL opens the tables before it begins to assign.
+			if d, _ := r.host.Diagnose(ctx, err); s.To.Kind == program.Local && d.Code != mysql.ErrNoSuchTable {
+				r.setNull(s.To.Index)
+			}
 			return err
 		}
 		if s.To.Kind == program.UserVar { // as in MySQL, this is a SQL statement, and the assignment of a local variable is not
@@ -284,7 +290,7 @@ func (r *interpreter) followZone() error {
 
 // evaluateCondition reports whether the condition s is true. The compiler has wrapped it in IS TRUE, so it evaluates to 0 or 1.
 func (r *interpreter) evaluateCondition(ctx context.Context, s *program.SQL) (bool, error) {
-	v, err := r.evaluate(ctx, s, false)
+	v, err := r.evaluate(ctx, s, r.host.StrictConditions())
 	if err != nil || v.IsNull() {
 		return false, err
 	}
@@ -341,9 +347,12 @@ func (r *interpreter) assign(ctx context.Context, at program.Place, v Value) (er
 			}
 		}
 	default:
-		if v, err = r.host.Convert(ctx, r.Variables[at.Index], v); err == nil {
-			r.locals[at.Index] = v
+		if r.locals[at.Index], err = r.host.Convert(ctx, r.Variables[at.Index], v); err != nil {
+			r.setNull(at.Index)
 		}
 	}
 	return err
 }
+
+// setNull clears a local variable. As in MySQL, an assignment that fails does so.
+func (r *interpreter) setNull(slot int) { r.locals[slot] = Value{Type: r.Variables[slot].Type} }

@@ -83,6 +83,8 @@ type rel struct {
 	united *united   // of a UNION; else nil
 	// block is set if the rows are those of one query block that inheritsLock.
 	block *selectBuilder
+	// strict is Bound.StrictResult.
+	strict bool
 }
 
 // forgetExact leaves columns the digits that are shown.
@@ -105,6 +107,8 @@ type Bound struct {
 	// SkipsLocked is set if one of them has SKIP LOCKED.
 	SkipsLocked bool
 	Defers      bool // some logical.Apply has a Failure column, or the length of a GROUP_CONCAT is checked
+	// StrictResult is set if Node is a projection that is to be evaluated as by an UPDATE in strict mode.
+	StrictResult bool
 	// Reads are the IDs of the tables that the statement reads itself or through views.
 	Reads []int64
 	// Isolated are the reads of materialized views whose settings differ from the statement's.
@@ -140,7 +144,7 @@ func (b *builder) bound(r *rel) (*Bound, error) {
 	}
 	return &Bound{
 		Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints,
-		Locks: locks, Defers: len(b.failures) > 0 || b.checksConcat, Reads: reads, Isolated: b.isolated,
+		Locks: locks, Defers: len(b.failures) > 0 || b.checksConcat, Reads: reads, Isolated: b.isolated, StrictResult: r.strict,
 		SkipsLocked: slices.ContainsFunc(b.locks, func(l *pendingLock) bool { return logical.Skips(l.clause) }),
 	}, nil
 }

@@ -43,6 +43,8 @@ type Context struct {
 	WithoutAsOf error
 	// Stored: the rows of the query are stored and not shown. Quotients and averages keep all digits that were computed.
 	Stored bool
+	// StrictResult is set for a stored program's SELECT ... INTO that fails if its select list loses data; see strictResult.
+	StrictResult bool
 	// DeclaresColumns is set if the types of the result become those of a table's columns; see builder.anyValue.
 	DeclaresColumns bool
 	// RowByRow keeps subqueries that defer errors other than 1242 from becoming joins.

@@ -309,7 +309,8 @@ func (q *selectBuilder) finish() (*rel, error) {
 	if q.s.Distinct {
 		project = q.distinct
 	}
-	node, cols, err := project(exprs)
+	strict := q.strictResult(exprs)
+	node, cols, err := project(append(exprs, strict.inputs()...))
 	if err != nil {
 		return nil, err
 	}
@@ -318,6 +319,9 @@ func (q *selectBuilder) finish() (*rel, error) {
 	}
 	if err := q.lock(node); err != nil {
 		return nil, err
+	}
+	if strict != nil {
+		return strict.over(q, node), nil
 	}
 	r := &rel{node: node, cols: cols, fields: make([]logical.Field, q.list.shown)}
 	r.stored = q.s.Distinct || q.s.Limit != nil || q.group != nil || q.hasWindows()

@@ -139,13 +139,18 @@ func (b *builder) varClass(ft *tipb.FieldType) *tipb.FieldType {
 	return scalar.IntType()
 }
 
-// assign builds @name := e, and widens the variable's type if necessary.
+// assign builds @name := e, and widens the variable's type if necessary. The variable keeps the hidden digits of a quotient.
 func (c *clause) assign(name string, e *scalar.Expr) (*scalar.Expr, error) {
 	was := c.b.varType(name)
 	if wide := wider(was, c.b.varClass(e.Type)); wide != was {
 		c.b.vars.types[name], c.b.vars.widened = wide, true
 	}
-	return c.b.AssignVar(name, e)
+	exact := c.b.ExactQuotient(e)
+	set, err := c.b.AssignVar(name, exact)
+	if err != nil || exact == e {
+		return set, err
+	}
+	return c.b.CastTo(set, e.Type)
 }
 
 // wider returns whichever of two results of varClass holds the values of both. It returns a if they are equally wide.

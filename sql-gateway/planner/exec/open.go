@@ -139,11 +139,28 @@ func (o *opener) openRoot(q *Query) (executor.Operator, error) {
 	if err := o.scalars(q); err != nil {
 		return nil, err
 	}
-	op, err := o.openTop(q.Root)
+	open := o.openTop
+	if _, computes := q.Root.(*physical.Project); computes && q.StrictResult {
+		open = o.openStrictly
+	}
+	op, err := open(q.Root)
 	if err != nil || !o.defers {
 		return op, o.restore(err)
 	}
 	return &restoringOp{op, o.deferred}, nil
+}
+
+// openStrictly opens a projection in which a loss of data is an error. Its input keeps the context of the statement.
+func (o *opener) openStrictly(p physical.Node) (executor.Operator, error) {
+	sub, input := o.forTree(), p.Inputs()[0]
+	tree, err := sub.describe(p, sub.leaf(input, func() (executor.Operator, error) { return o.open(input) }))
+	if err != nil {
+		return nil, err
+	}
+	sub.env = new(*o.env)
+	sub.env.Expr = new(*o.env.Expr)
+	sub.env.Expr.EvaluateStrictly()
+	return sub.build(tree, nil)
 }
 
 // scalars runs the scalar subqueries, except those that run on demand.

@@ -52,6 +52,8 @@ type Query struct {
 	SkipsLocked bool
 	// Defers is set if correlated subqueries or GROUP_CONCAT defer their errors; see logical.Apply.
 	Defers bool
+	// StrictResult is set if the projection at the root is evaluated as by an UPDATE in strict mode.
+	StrictResult bool
 	// Optimistic is set if the plan may raise the error of a subquery whose result no row needs. Fallback is the slower plan that
 	// does not; see fallbackOp.
 	Optimistic bool
