@@ -2,6 +2,8 @@ package interpreter
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -86,7 +88,7 @@ func (r *interpreter) runHandler(
 ) (completion, error) {
 	blocks, handled, before := r.blocks, r.handled, r.cause
 	r.blocks, r.handled, r.cause = blocks[:outside], &d, cause
-	r.host.SetDiagnostics([]Diagnostic{d})
+	r.host.SetDiagnostics(conditions(d, cause))
 	e, err := r.execute(ctx, h.Body)
 	r.blocks, r.handled, r.cause = blocks, handled, before
 	if e.flow != flowNext || err != nil {
@@ -126,7 +128,21 @@ func (r *interpreter) signal(ctx context.Context, s *program.Signal) error {
 		return nil
 	}
 	d.Level = "Error"
-	return &Raised{d}
+	raised := &Raised{Diagnostic: d}
+	if s.Again {
+		if raised.earlier = conditions(*r.handled, r.cause); s.Condition == nil { // d replaces the last one
+			raised.earlier = raised.earlier[:len(raised.earlier)-1]
+		}
+	}
+	return raised
+}
+
+// conditions returns the diagnostics area in which a handler finds d. cause is the error behind d, or nil.
+func conditions(d Diagnostic, cause error) []Diagnostic {
+	if raised, ok := errors.AsType[*Raised](cause); ok {
+		return append(slices.Clip(raised.earlier), d)
+	}
+	return []Diagnostic{d}
 }
 
 // signalDefaults returns the default error code and message of a condition that SIGNAL raises with the given SQLSTATE.
@@ -193,7 +209,11 @@ func errorCode(text string) (code uint16, ok bool) {
 }
 
 // Raised is the error for a condition that a program raised.
-type Raised struct{ Diagnostic }
+type Raised struct {
+	Diagnostic
+	// earlier are the conditions that a RESIGNAL with a SQLSTATE leaves before this one.
+	earlier []Diagnostic
+}
 
 func (e *Raised) Error() string { return e.Message }
 

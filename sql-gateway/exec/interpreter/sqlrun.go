@@ -121,11 +121,11 @@ func (r *interpreter) diagnostics(ctx context.Context, g *program.Diagnostics) e
 	list := r.host.Diagnostics()
 	if g.Stacked {
 		if r.handled == nil {
-			return &Raised{Diagnostic{
+			return &Raised{Diagnostic: Diagnostic{
 				Level: "Error", Code: codeNoStacked, State: "0Z002", Message: "GET STACKED DIAGNOSTICS when handler not active",
 			}}
 		}
-		list = []Diagnostic{*r.handled}
+		list = conditions(*r.handled, r.cause)
 	}
 	if g.Number == nil {
 		for _, item := range g.Items {
@@ -139,10 +139,12 @@ func (r *interpreter) diagnostics(ctx context.Context, g *program.Diagnostics) e
 		}
 		return nil
 	}
+	current := r.host.Diagnostics()
 	v, err := r.evaluate(ctx, g.Number, false)
 	if err != nil {
 		return err
 	}
+	r.host.SetDiagnostics(current) // an evaluation clears the area
 	n, err := strconv.Atoi(v.text())
 	if err != nil || n < 1 || n > len(list) {
 		d := Diagnostic{Level: "Error", Code: mysql.ErrDaInvalidConditionNumber, State: "35000", Message: "Invalid condition number"}
