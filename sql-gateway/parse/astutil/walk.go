@@ -36,7 +36,14 @@ func Rewrite[T ast.Node](root T, enter func(ast.Node) (descend bool), leave func
 
 type inspector func(ast.Node) bool
 
-func (f inspector) Enter(n ast.Node) (ast.Node, bool) { return n, !f(n) }
+func (f inspector) Enter(n ast.Node) (_ ast.Node, skip bool) {
+	descend := f(n)
+	if kill, ok := n.(*ast.KillStmt); ok && descend && kill.Expr != nil { // the parser's traversal skips it
+		kill.Expr.Accept(f)
+	}
+	return n, !descend
+}
+
 func (f inspector) Leave(n ast.Node) (ast.Node, bool) { return n, true }
 
 type rewriter struct {

@@ -149,8 +149,8 @@ func (p *parser) sql() Statement {
 }
 
 // withoutVariables returns the text of the statement in tokens [start, end) without the variables that the SQL grammar does not
-// accept. It blanks out the INTO clause and stores its targets in s.Into. It replaces variables in LIMIT clauses with parameter
-// markers and returns them in counts.
+// accept. It blanks out the INTO clause and stores its targets in s.Into. It replaces variables in LIMIT clauses and in the
+// offsets of LAG and LEAD with parameter markers, and returns them in counts.
 func (p *parser) withoutVariables(s *SQL, start, end int) (text string, counts []Place) {
 	from := p.Parts[start].From
 	out := []byte(p.Text[from:p.Parts[end-1].To()])
@@ -172,6 +172,12 @@ func (p *parser) withoutVariables(s *SQL, start, end int) (text string, counts [
 				blank(i, p.Pos, "")
 				i = p.Pos - 1
 			}
+		case p.isWindowOffset(i):
+			name, _ := part.Identifier()
+			if v := p.findVariable(name); v != nil {
+				counts = append(counts, Place{Index: v.Slot})
+				blank(i, i+1, "?")
+			}
 		case part.Word == "limit":
 			for i+1 < end {
 				next := p.Parts[i+1]
@@ -191,8 +197,20 @@ func (p *parser) withoutVariables(s *SQL, start, end int) (text string, counts [
 	return string(out), counts
 }
 
-// bind replaces the variable references in node with parameters, and sets s.Reads and s.Key. counts are the variables of LIMIT
-// clauses, which are parameter markers already.
+// isWindowOffset reports whether token i is the second argument of LAG or LEAD.
+func (p *parser) isWindowOffset(i int) bool {
+	if p.Parts.Word(i-1) != "," || !p.Parts.Match(i+1, ",|)") {
+		return false
+	}
+	depth, open := p.Parts[i].Depth, i-2
+	for open > 0 && p.Parts[open].Depth >= depth && (p.Parts[open].Depth > depth || p.Parts[open].Word != ",") {
+		open--
+	}
+	return p.Parts.Match(open-1, "lag|lead (")
+}
+
+// bind replaces the variable references in node with parameters, and sets s.Reads and s.Key. counts are those of withoutVariables,
+// which are parameter markers already.
 func (p *parser) bind(s *SQL, node ast.Node, counts []Place) {
 	b := &binder{p: p, pure: s.Pure, reads: counts}
 	if len(counts) > 0 {
