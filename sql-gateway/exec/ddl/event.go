@@ -43,12 +43,24 @@ func (s *Statement) createEvent(ctx context.Context, db string, h *program.Heade
 	if err := s.evalSchedule(r.Schedule, &h.EventClauses); err != nil {
 		return err
 	}
-	if at := r.Schedule.At; at != 0 && at < s.Now.Truncate(time.Second).UnixMicro() && !r.Schedule.Preserve {
+	if s.expire(r.Schedule) {
 		s.Warn(schema.NoteOf(schema.NewError(mysql.ErrEventCannotCreateInThePast)))
 		return nil
 	}
 	s.warnOfEventZone(db, r.Name, r.Schedule)
 	return c.CreateRoutine(ctx, db, r, h.OrReplace)
+}
+
+// expire reports whether the event's only run is in the past, and the event is not to be preserved. One that is becomes disabled.
+func (s *Statement) expire(schedule *schema.Schedule) bool {
+	if schedule.At == 0 || schedule.At >= s.Now.Truncate(time.Second).UnixMicro() {
+		return false
+	}
+	if schedule.Preserve && schedule.Status == "ENABLED" {
+		schedule.Status = "DISABLED"
+		s.Warn(schema.NoteOf(schema.NewError(mysql.ErrEventExecTimeInThePast)))
+	}
+	return !schedule.Preserve
 }
 
 // warnOfEventZone warns if the UTC offset of an event's time zone changes, because the binary log has only one offset.
@@ -154,6 +166,9 @@ func (s *Statement) alterEvent(ctx context.Context, db string, h *program.Header
 	}
 	if err := s.evalSchedule(&schedule, &h.EventClauses); err != nil {
 		return err
+	}
+	if h.At != "" && s.expire(&schedule) {
+		return schema.NewError(mysql.ErrEventCannotAlterInThePast)
 	}
 	origin, err := s.origin(h, db)
 	if err != nil {
