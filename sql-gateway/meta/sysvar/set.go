@@ -201,8 +201,15 @@ func (s *setExecution) names(a *ast.VariableAssignment) error {
 	} else if cs, collate, err = schema.ResolveCharset(cs, collate, cs, ""); err != nil {
 		return err
 	}
+	connection := cs
+	if a.Name == ast.SetCharset { // the connection follows the database
+		if connection, collate, err = schema.ResolveCharset("", s.to.Get("collation_database"), cs, ""); err != nil {
+			return err
+		}
+	}
 	for _, pair := range [][2]string{
-		{"character_set_client", cs}, {"character_set_results", cs}, {"character_set_connection", cs}, {"collation_connection", collate},
+		{"character_set_client", cs}, {"character_set_results", cs},
+		{"character_set_connection", connection}, {"collation_connection", collate},
 	} {
 		s.queue(func() error { return s.to.Apply(pair[0], pair[1]) })
 	}

@@ -70,6 +70,9 @@ func (c *clause) variable(n *ast.VariableExpr) (*scalar.Expr, error) {
 	if !ok {
 		return nil, sqlerr.New(mysql.ErrUnknownSystemVariable, n.Name)
 	}
+	if name == "character_set_results" && text == "" {
+		return scalar.NullConst(), nil
+	}
 	if def, ok := sysvar.Lookup(name); !ok || !def.IsText() {
 		if e := numberOf(text); e != nil {
 			return scalar.WithNotNull(e), nil
