@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
@@ -54,11 +55,20 @@ func (s *Session) checkWrite(st *statement) error {
 	if refusal == nil && inReadOnly {
 		refusal = mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
 	}
-	if st.effect == effect.WritesRows && s.temporary.Exist() || st.effect == effect.DefinesSchema && !inReadOnly {
+	if st.effect == effect.WritesRows && s.temporary.Exist() || st.effect == effect.DefinesSchema && (!inReadOnly || s.endsReadOnly(st)) {
 		st.readOnly = refusal
 		return nil
 	}
 	return refusal
+}
+
+// endsReadOnly reports whether st may change a temporary table because its implicit commit ends the READ ONLY transaction.
+func (s *Session) endsReadOnly(st *statement) bool {
+	switch st.syntax().(type) {
+	case *ast.AlterTableStmt, *ast.CreateIndexStmt, *ast.DropIndexStmt, *ast.TruncateTableStmt:
+		return s.txn.MultiStatement() && s.temporary.Exist() && !s.vars.On("transaction_read_only")
+	}
+	return false
 }
 
 // readOnlyServer returns the error for a write if read_only or super_read_only applies to the session, and otherwise nil.
