@@ -23,6 +23,13 @@ type statementContext struct {
 	temporary, locked bool
 	// global is a variable that is on while the statement runs.
 	global string
+	// only selects the statements, and rewrite changes their text. A statement that it leaves unchanged is skipped.
+	only    string
+	rewrite func(text string) (_ string, arguments []string)
+	// executed passes the arguments through EXECUTE. In a procedure they are its parameters, and NULL if null is set.
+	executed, null bool
+	// before and after run in the session. The outcome of after is compared.
+	before, after string
 }
 
 var statementContexts = []statementContext{
@@ -34,6 +41,45 @@ var statementContexts = []statementContext{
 	{name: "read_only", global: "read_only"},
 	{name: "read_only temporary", temporary: true, global: "read_only"},
 	{name: "super_read_only temporary", temporary: true, global: "super_read_only"},
+	{name: "parameters", rewrite: numbersAs(func(int) string { return "?" }), executed: true},
+	{name: "variables", rewrite: numbersAs(parameterName), inProcedure: true},
+	{name: "NULL variables", rewrite: numbersAs(parameterName), inProcedure: true, null: true},
+	{name: "view", rewrite: renaming(`\bt\b`, func(string) string { return "over_t" })},
+	{name: "upper case", rewrite: renaming(`[ (.](id|v)\b`, strings.ToUpper)},
+	{name: "same name", only: `^CREATE .*TABLE n `, rewrite: renaming(`\bn\b`, func(string) string { return "t" }),
+		after: "SELECT COUNT(*) FROM t"},
+	{name: "next read only", only: `^(SELECT|DO|SET @|SHOW|DESC|EXPLAIN|USE|GET|CALL|PREPARE|INSERT|CREATE TEMP)`,
+		before: "SET TRANSACTION READ ONLY", after: "DELETE FROM mode.u WHERE id = 3"},
+}
+
+func parameterName(i int) string { return fmt.Sprint("p", i) }
+
+// numbersAs replaces the integers of a statement, except in strings and types, and the user variables that a CALL passes.
+func numbersAs(name func(i int) string) func(string) (string, []string) {
+	return func(text string) (_ string, arguments []string) {
+		calls := strings.HasPrefix(text, "CALL")
+		return re(`'[^']*'|[A-Z]+\(\d+(, \d+)?\)|(ORDER|GROUP) BY [\d, ]+|@\w+|\b\d+\b`).ReplaceAllStringFunc(text, func(word string) string {
+			if !re(`^\d+$`).MatchString(word) && (word[0] != '@' || !calls) {
+				return word
+			}
+			arguments = append(arguments, word)
+			return name(len(arguments))
+		}), arguments
+	}
+}
+
+func renaming(pattern string, to func(string) string) func(string) (string, []string) {
+	return func(text string) (string, []string) { return re(pattern).ReplaceAllStringFunc(text, to), nil }
+}
+
+// applies reports whether the context makes a difference to the statement.
+func (in statementContext) applies(e modeEntry) bool {
+	if in.rewrite != nil {
+		if text, _ := in.rewrite(e.text); text == e.text {
+			return false
+		}
+	}
+	return re(in.only).MatchString(e.text) && (!in.temporary || re(`\bt\b|TEMPORARY`).MatchString(fmt.Sprint(e)))
 }
 
 const modeColumns = " (id INT PRIMARY KEY, v INT DEFAULT 7, KEY k (v))"
@@ -46,27 +92,96 @@ func (s *site) resetTables() {
 
 const modeRows = "SELECT 't', t.* FROM mode.t UNION ALL SELECT 'u', u.* FROM mode.u ORDER BY 1, 2"
 
+// modeCatalog describes the tables and views, one fact a row.
+const modeCatalog = `
+	SELECT CONCAT_WS(':', table_name, column_name, column_type, is_nullable, collation_name, IF(table_name = 'over_t', '',
+		CONCAT_WS(':', ordinal_position, column_default, column_key, extra, column_comment))) fact
+	FROM information_schema.columns WHERE table_schema = 'mode'
+	UNION ALL SELECT CONCAT_WS(':', table_name, index_name, seq_in_index, column_name, non_unique, collation, is_visible)
+	FROM information_schema.statistics WHERE table_schema = 'mode'
+	UNION ALL SELECT CONCAT_WS(':', table_name, constraint_name, column_name, referenced_table_name, referenced_column_name)
+	FROM information_schema.key_column_usage WHERE table_schema = 'mode' AND referenced_table_name IS NOT NULL`
+
+// catalog returns the rows of modeCatalog in order.
+func (s *site) catalog() []string {
+	return slices.Sorted(strings.FieldsSeq(strings.Trim(s.admin.try("SELECT REPLACE(fact, ' ', '_') FROM ("+modeCatalog+") c"), "[]")))
+}
+
+const modeView = "CREATE OR REPLACE DEFINER = mode_app VIEW over_t AS SELECT id, v FROM t"
+
 func runStatements(s *site, entries []modeEntry) (seen []observation) {
 	s.resetTables()
-	first := s.admin.try(modeRows)
+	s.admin.must(modeView)
+	firstRows, firstCatalog := s.admin.try(modeRows), s.catalog()
 	for _, e := range entries {
+		defines := re(`^(CREATE|ALTER|DROP|RENAME) (\w+ )*(TABLE|INDEX|VIEW) `).MatchString(e.text)
 		for _, in := range statementContexts {
-			if in.temporary && !re(`\bt\b|TEMPORARY`).MatchString(fmt.Sprint(e)) {
+			if !in.applies(e) {
 				continue
 			}
 			s.admin.must(e.lines["admin"]...)
 			outcome := in.observe(s, e)
-			stored := s.admin.try(modeRows)
-			if stored != first {
+			if stored := s.admin.try(modeRows); stored != firstRows {
 				outcome += "; stored " + stored
 			}
+			if defines {
+				if now := s.catalog(); !slices.Equal(now, firstCatalog) {
+					added := slices.DeleteFunc(now, func(fact string) bool { return slices.Contains(firstCatalog, fact) })
+					outcome += fmt.Sprint("; defined ", added)
+					s.resetDefinitions()
+				}
+			}
 			seen = append(seen, observation{e.text + " @" + in.name, outcome})
-			if s.admin.must(e.lines["after"]...); s.admin.try(modeRows) != first {
+			if s.admin.must(e.lines["after"]...); s.admin.try(modeRows) != firstRows {
 				s.resetTables()
 			}
 		}
 	}
 	return seen
+}
+
+// resetDefinitions drops all tables and views, and creates the first ones again.
+func (s *site) resetDefinitions() {
+	for _, kind := range []string{"VIEW", "TABLE"} {
+		names := s.admin.try("SELECT GROUP_CONCAT(table_name) FROM information_schema.tables " +
+			"WHERE table_schema = 'mode' AND table_type LIKE '%" + kind + "'")
+		if names != "[NULL]" {
+			s.admin.must("DROP " + kind + " " + strings.Trim(names, "[]"))
+		}
+	}
+	s.resetTables()
+	s.admin.must(modeView)
+}
+
+// wrap returns the statement that runs text in the context, and the outcome of its preparation.
+func (in statementContext) wrap(c *client, text string) (_, outcome string) {
+	var arguments, parameters []string
+	if in.rewrite != nil {
+		text, arguments = in.rewrite(text)
+	}
+	switch {
+	case in.executed:
+		for i, a := range arguments {
+			if a[0] != '@' { // many drivers send numbers as text
+				arguments[i] = "@" + parameterName(i)
+				c.must("SET " + arguments[i] + " = '" + a + "'")
+			}
+		}
+		return "EXECUTE context USING " + strings.Join(arguments, ", "),
+			c.try("PREPARE context FROM '" + strings.ReplaceAll(text, "'", "''") + "'")
+	case in.inProcedure:
+		for i, a := range arguments {
+			if parameters = append(parameters, parameterName(i+1)+" INT"); a[0] == '@' {
+				parameters[i] = "INOUT " + parameters[i]
+			} else if in.null {
+				arguments[i] = "NULL"
+			}
+		}
+		c.must("DROP PROCEDURE IF EXISTS context")
+		return "CALL context(" + strings.Join(arguments, ", ") + ")",
+			c.try("CREATE PROCEDURE context(" + strings.Join(parameters, ", ") + ") " + text)
+	}
+	return text, "ok"
 }
 
 // observe returns the outcomes of an entry's statement and of its checks.
@@ -75,12 +190,8 @@ func (in statementContext) observe(s *site, e modeEntry) (outcome string) {
 		if in.temporary {
 			c.must("CREATE TEMPORARY TABLE t"+modeColumns, "INSERT INTO t VALUES (1, 11), (2, 22)")
 		}
-		if in.inProcedure { // before the lines of "do", because it commits
-			c.must("DROP PROCEDURE IF EXISTS context")
-			if outcome = c.try("CREATE PROCEDURE context() " + e.text); outcome != "ok" {
-				return
-			}
-			e.text = "CALL context()"
+		if e.text, outcome = in.wrap(c, e.text); outcome != "ok" { // before the lines of "do", because it may commit
+			return
 		}
 		if in.locked {
 			c.must("LOCK TABLES t WRITE, u READ")
@@ -93,6 +204,9 @@ func (in statementContext) observe(s *site, e modeEntry) (outcome string) {
 		for _, text := range e.lines["do"] {
 			outcomes = append(outcomes, c.try(text))
 		}
+		if in.before != "" {
+			c.must(in.before)
+		}
 		run := c.try
 		if in.prepared {
 			run = c.tryPrepared
@@ -100,7 +214,9 @@ func (in statementContext) observe(s *site, e modeEntry) (outcome string) {
 		if outcome = run(e.text); e.lines["rows"] != nil && strings.HasPrefix(outcome, "[") {
 			outcome = "rows"
 		}
-		outcomes = append(outcomes, outcome)
+		if outcomes = append(outcomes, outcome); in.after != "" {
+			outcomes = append(outcomes, c.try(in.after))
+		}
 		for _, text := range e.lines["check"] {
 			outcomes = append(outcomes, c.try(text))
 		}
@@ -122,7 +238,16 @@ var knownInContext = []knownOutcome{
 	{`^START TRANSACTION READ ONLY @.*temporary`, `error 1792`, `^ok; ok`,
 		"a joined UPDATE writes only the tables that it assigns to"},
 	{`^(ALTER|DROP) PROCEDURE|^CHECK TABLE`, `^error (1357|1314)$`, `^(ok|\[)`, "procedures may contain more statements"},
-	{`sql_select_limit = 1 @procedure`, ``, ``, "MySQL restores sql_select_limit after a procedure"},
+	{`(FOR UPDATE|^EXPLAIN UPDATE.*|^PREPARE.*) @next read only`, `^error 1792`, ``,
+		"READ ONLY refuses only statements that change rows or definitions"},
+	{`^(SHOW TABLES|SHOW CREATE|GET DIAGNOSTICS).*@next read only`, ``, ``,
+		"SHOW uses up SET TRANSACTION if it names a table, and GET DIAGNOSTICS always"},
+	{`^SHOW CREATE TABLE t @view`, `VIEW`, `VIEW`, "the query of a view is spelled differently"},
+	{`^CREATE TABLE n SELECT .*@view`, `YES:2:::`, `YES:2:7:::`, "a copy of a view's column keeps the default"},
+	{`^FLUSH TABLES t .*@view`, `^error 1347`, `^ok`, "FLUSH TABLES locks the tables of a view"},
+	{`@(parameters|NULL variables|view|same name)$`, `^error \d+(; error \d+|; \[2\])?$`, `^error`, "the refusal has another code"},
+	{`sql_select_limit = 1 @parameters`, `^error 1232`, `^ok`, "a numeric variable accepts digits as text"},
+	{`sql_select_limit = 1 @(procedure|variables|NULL variables)`, ``, ``, "MySQL restores sql_select_limit after a procedure"},
 	{`^(CREATE TRIGGER|CREATE EVENT|STOP REPLICA|START TRANSACTION READ ONLY @read_only$)`, `error`, `error`,
 		"of two reasons to refuse a statement, the other is reported"},
 }

@@ -35,6 +35,8 @@ func TestMySQLMode(t *testing.T) {
 	} {
 		t.Run(s.name, func(t *testing.T) { s.compare(t, dsn) })
 	}
+	t.Run("system text", func(t *testing.T) { testSystemText(newSite(t, dsn, true)) })
+	t.Run("early subqueries", func(t *testing.T) { testEarlySubqueries(newSite(t, dsn, true)) })
 	t.Run("atomic loads", func(t *testing.T) { testAtomicLoads(t, newSite(t, dsn, true)) })
 }
 

@@ -20,8 +20,11 @@ var modeWorkload = []string{
 	"CALL workload()",
 }
 
-const workloadProcedure = `CREATE PROCEDURE workload() BEGIN DECLARE n DECIMAL(20, 2); SELECT AVG(v) INTO n FROM t;
-	DELETE FROM t WHERE id = 12; SELECT id, v, n FROM t ORDER BY id; END`
+// workloadProcedure reads rows in each way that a program has: into variables, through a cursor, and as a result.
+const workloadProcedure = `CREATE PROCEDURE workload() BEGIN
+	DECLARE n DECIMAL(20, 2); DECLARE a, b INT; DECLARE c CURSOR FOR SELECT id FROM u ORDER BY id;
+	SELECT AVG(v) INTO n FROM t; OPEN c; FETCH c INTO a; FETCH c INTO b;
+	DELETE FROM t WHERE id = 12; SELECT id, v, n, a + b FROM t ORDER BY id; END`
 
 func runVariables(s *site, entries []modeEntry) (seen []observation) {
 	s.resetTables()
