@@ -85,3 +85,22 @@ func TestBinaryLogAndBackup(t *testing.T) {
 	s.await("v", "state = 'ready'")
 	s.expectStored("v", "SELECT * FROM v", "1|2|2", "2|1|1")
 }
+
+// A restored view keeps its rules for collations. By those of release 0.6.0, the text of a UUID would distinguish case.
+func TestBackupKeepsCollationRules(t *testing.T) {
+	t.Parallel()
+	s, _, dir := startSource(t)
+	const uuid = "'0A1B2C3D-0000-4000-8000-00000000ABCD'"
+	const insert = "INSERT INTO device (g, u) VALUES (1, UUID_TO_BIN(" + uuid + "))"
+	backup := filepath.Join(dir, "backup")
+	s.exec("SET NAMES utf8mb4 COLLATE utf8mb4_general_ci",
+		"CREATE TABLE device (id INT AUTO_INCREMENT PRIMARY KEY, g INT, u BINARY(16))", insert,
+		"CREATE MATERIALIZED VIEW v AS SELECT g, COUNT(*) n FROM device WHERE BIN_TO_UUID(u) = "+uuid+" GROUP BY g")
+	s.expect("SELECT * FROM v", "1|1")
+
+	s.exec("BACKUP DATABASE test TO '"+backup+"'", "DROP DATABASE test", "RESTORE DATABASE test FROM '"+backup+"'", "USE test")
+	s.await("v", "state = 'ready'")
+	s.expectStored("v", "SELECT * FROM v", "1|1")
+	s.exec(insert, "REFRESH MATERIALIZED VIEW v")
+	s.expectStored("v", "SELECT * FROM v", "1|2")
+}
