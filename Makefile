@@ -47,6 +47,7 @@ SIM       = $(GO) test -count 1 -timeout 24h -run '$(TESTS)' $(if $(SEED),-v)
 OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 20s -rounds 3
 # The tests of tests/judge whose oracle is MySQL 8.4.
 OF_MODE   = TestSources|TestVariablesOfLoadData|TestMySQLMode
+COVER     = $(GO) test -count 1 -timeout 1h -coverpkg ./sql-gateway/planner/bind,./sql-gateway/planner/scalar,./sql-gateway/exec/...,./sql-gateway/session -coverprofile
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
 export CGO_ENABLED ?= 0
@@ -56,7 +57,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge judge-mode fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
+.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-long shapes soak bin/bench pgo judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -278,6 +279,13 @@ judge: ## functions and whole queries against MySQL 9.7: make judge JUDGE='root@
 
 judge-mode: ## MySQL mode against MySQL 8.4 with utf8mb4 as its default: make judge-mode JUDGE='root@tcp(127.0.0.1:3306)/' SEED=7
 	$(GO) test ./tests/judge -count 1 -timeout 2h -v -run '$(OF_MODE)' -judge '$(JUDGE)' $(if $(SEED),-seed $(SEED))
+
+judge-coverage: ## the functions of the gateway that the recorded answers of MySQL reach least; bin/judge.cover has their lines
+	mkdir -p bin
+	$(COVER) bin/scripts.cover -run 'TestScripts$$' ./tests/sql -judged
+	$(COVER) bin/judge.cover -run 'TestRecorded|TestLoads|TestWrites|TestAccess|$(OF_MODE)' ./tests/judge
+	tail -n +2 bin/scripts.cover >> bin/judge.cover
+	$(GO) tool cover -func bin/judge.cover | awk '$$3 + 0 < 50 || /^total/'
 
 fuzz: ## each fuzz target for FUZZTIME
 	@for file in $$(git grep -l '^func Fuzz' -- '*_test.go'); do \

@@ -28,7 +28,10 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-var judge = flag.String("judge", "", "DSN of the server that answers instead of ours")
+var (
+	judge  = flag.String("judge", "", "DSN of the server that answers instead of ours")
+	judged = flag.Bool("judged", false, "run only the blocks of scripts whose answers are MySQL's")
+)
 
 func TestScripts(t *testing.T) {
 	parallel(t)
@@ -80,7 +83,7 @@ func connect(t *testing.T, db *sql.DB, first ...string) *sql.Conn {
 // runScript runs the blocks of a file.
 func runScript(t *testing.T, conn *sql.Conn, path string) {
 	datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-		if d.Cmd == "ours" && *judge != "" {
+		if d.Cmd == "ours" && (*judge != "" || *judged) {
 			return d.Expected
 		}
 		var out strings.Builder
