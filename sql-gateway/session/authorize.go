@@ -55,7 +55,8 @@ func (s *Session) checkWrite(st *statement) error {
 	if refusal == nil && inReadOnly {
 		refusal = mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
 	}
-	if st.effect == effect.WritesRows && s.temporary.Exist() || st.effect == effect.DefinesSchema && (!inReadOnly || s.endsReadOnly(st)) {
+	if st.effect == effect.WritesRows && s.temporary.Exist() ||
+		st.effect == effect.DefinesSchema && (!inReadOnly || s.endsReadOnly(st)) {
 		st.readOnly = refusal
 		return nil
 	}

@@ -58,13 +58,15 @@ func parameterName(i int) string { return fmt.Sprint("p", i) }
 func numbersAs(name func(i int) string) func(string) (string, []string) {
 	return func(text string) (_ string, arguments []string) {
 		calls := strings.HasPrefix(text, "CALL")
-		return re(`'[^']*'|[A-Z]+\(\d+(, \d+)?\)|(ORDER|GROUP) BY [\d, ]+|@\w+|\b\d+\b`).ReplaceAllStringFunc(text, func(word string) string {
+		words := re(`'[^']*'|[A-Z]+\(\d+(, \d+)?\)|(ORDER|GROUP) BY [\d, ]+|@\w+|\b\d+\b`)
+		rewritten := words.ReplaceAllStringFunc(text, func(word string) string {
 			if !re(`^\d+$`).MatchString(word) && (word[0] != '@' || !calls) {
 				return word
 			}
 			arguments = append(arguments, word)
 			return name(len(arguments))
-		}), arguments
+		})
+		return rewritten, arguments
 	}
 }
 

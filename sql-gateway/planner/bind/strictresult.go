@@ -7,9 +7,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// strictResult is the select list of a SELECT ... INTO in a strict stored program. MySQL evaluates it while it assigns the variables,
-// where a division by zero or a truncated value is an error. The conditions, the aggregates and the rows that LIMIT excludes only
-// warn. The list therefore becomes the root of the plan, which runs in a context of its own.
+// strictResult is the select list of a SELECT ... INTO in a strict stored program. MySQL evaluates it while it assigns the
+// variables, where a division by zero or a truncated value is an error. The conditions, the aggregates and the rows that LIMIT
+// excludes only warn. The list therefore becomes the root of the plan, which runs in a context of its own.
 type strictResult []*scalar.Expr
 
 // strictResult returns nil unless the select list is to be evaluated strictly. Under DISTINCT, MySQL has computed it before.
