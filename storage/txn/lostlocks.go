@@ -181,20 +181,31 @@ func maxTSNotSynced() error {
 	}}
 }
 
+// A lock on a key ends in one of three ways: with a change, which leaves a version; in a prewrite without a change; or without a
+// commit. The last two enter the history.
+
+// keyLock returns the range lock that excludes what a lock on a key does.
+func keyLock(key []byte, shared bool) []storage.ReadRange {
+	point := intentsOn([][]byte{key})
+	if point[0].Mode = storage.RangeExclusive; shared {
+		point[0].Mode = storage.RangeShared
+	}
+	return point
+}
+
 // checkHistory applies storage.Uninterrupted to a key that has no conflict, and adds an unchanged key to the history.
 func (p *prewrite) checkHistory(c *command, k *prewriteKey) error {
-	lost, unchanged := p.uninterrupted && k.own == nil && k.pending(), k.Op == kvrpcpb.Op_Lock
-	if !lost && !unchanged {
+	if k.Op == kvrpcpb.Op_Lock || k.shares() {
+		c.m.rangeLocks.noteGranted(c.leads, p.req.StartVersion, keyLock(k.Key, k.shares()))
+	}
+	if !p.uninterrupted || k.own != nil || !k.pending() {
 		return nil
 	}
-	key := intentsOn([][]byte{k.Key})
-	if unchanged {
-		c.m.rangeLocks.noteGranted(c.leads, p.req.StartVersion, key)
+	lost := intentsOn([][]byte{k.Key})
+	if k.shares() {
+		lost = keyLock(k.Key, true)
 	}
-	if !lost {
-		return nil
-	}
-	err := c.m.checkUninterrupted(c.leads, p.req.StartVersion, p.lapsed, key)
+	err := c.m.checkUninterrupted(c.leads, p.req.StartVersion, p.lapsed, lost)
 	if errors.As(err, new(*mvcc.AbortError)) {
 		return p.unlessCommitted(c, k, err)
 	}
@@ -204,15 +215,10 @@ func (p *prewrite) checkHistory(c *command, k *prewriteKey) error {
 // noteReleased adds a lock on a key, which ends without a commit, to the history.
 func (c *command) noteReleased(encoded []byte, l *mvcc.Lock) error {
 	key, err := mvcc.DecodeKey(nil, encoded)
-	if err != nil {
-		return err
+	if err == nil {
+		c.m.rangeLocks.noteGranted(c.leads, l.StartTS, keyLock(key, l.Shared))
 	}
-	point := intentsOn([][]byte{key})
-	if point[0].Mode = storage.RangeExclusive; l.Shared {
-		point[0].Mode = storage.RangeShared
-	}
-	c.m.rangeLocks.noteGranted(c.leads, l.StartTS, point)
-	return nil
+	return err
 }
 
 // Merge is called when a region that is led here is about to get the keys of another one; see Concurrency.Extend. Both lose their

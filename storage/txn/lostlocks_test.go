@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
@@ -158,20 +159,68 @@ func TestGrantHistoryIsAnUpperBound(t *testing.T) {
 	}
 }
 
-// A rival that has had the lock of a key leaves no version if it releases the lock without a commit.
-func TestReleasedKeyLockInterrupts(t *testing.T) {
+// However a rival's lock on a key ends, the owner of a lost lock on that key fails if their modes conflict.
+func TestEveryEndOfKeyLockInterrupts(t *testing.T) {
 	second := func(n int64) uint64 { return tso.Compose(1000*n, 0) }
-	s, w := newLedStore(t)
-	s.term++
-	w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, second(100), 10*time.Second)
 	old, rival := second(95), second(101)
-	require.Nil(t, w.lock(rival, -1, "b"))
-	require.Nil(t, w.lockShared(rival, -1, "d"))
-	w.unlockNow(rival, "b")
-	w.unlockNow(rival, "d")
-	require.False(t, w.interruptedKey(old, "a"))
-	require.True(t, w.interruptedKey(old, "b"))
-	require.True(t, w.interruptedRange(old, "b", "c"))
-	require.False(t, w.interruptedRange(old, "c", "e"), "both are shared")
-	require.True(t, w.interruptedKey(old, "d"))
+	prewrite := func(w waitTest, txn uint64, op kvrpcpb.Op, onePC bool, flags kvrpcpb.PrewriteRequest_PessimisticAction) bool {
+		resp, err := w.m.Prewrite(context.Background(), &kvrpcpb.PrewriteRequest{
+			Context: storagetest.Context(), StartVersion: txn, ForUpdateTs: txn, PrimaryLock: []byte("b"), LockTtl: 3000,
+			Mutations: []*kvrpcpb.Mutation{{Op: op, Key: []byte("b")}}, TryOnePc: onePC, MinCommitTs: txn + 1,
+			PessimisticActions: []kvrpcpb.PrewriteRequest_PessimisticAction{kvrpcpb.PrewriteRequest_DO_PESSIMISTIC_CHECK | flags},
+		})
+		require.NoError(w, err)
+		return len(resp.Errors) == 0
+	}
+	passes := func(w waitTest, mode storage.RangeMode) bool {
+		ranges := []storage.ReadRange{{Start: []byte("b"), End: []byte("c"), Mode: mode, TS: old}}
+		req := &kvrpcpb.PessimisticLockRequest{
+			Context: storagetest.Context(), StartVersion: old, WaitTimeout: -1,
+			Mutations: storage.RangeMutations(storage.OpCheckRanges, ranges),
+		}
+		storage.SetUninterruptedCheck(req, true)
+		resp, err := w.m.PessimisticLock(context.Background(), req)
+		require.NoError(w, err)
+		return len(resp.Errors) == 0
+	}
+	ends := map[string]func(waitTest, kvrpcpb.Op){
+		"release":   func(w waitTest, _ kvrpcpb.Op) { w.unlockNow(rival, "b") },
+		"one phase": func(w waitTest, op kvrpcpb.Op) { require.True(w, prewrite(w, rival, op, true, 0)) },
+		"two phases": func(w waitTest, op kvrpcpb.Op) {
+			require.True(w, prewrite(w, rival, op, false, 0))
+			w.commit(rival, rival+1, "b")
+		},
+		"rollback": func(w waitTest, op kvrpcpb.Op) {
+			require.True(w, prewrite(w, rival, op, false, 0))
+			_, err := w.m.BatchRollback(context.Background(), &kvrpcpb.BatchRollbackRequest{
+				Context: storagetest.Context(), StartVersion: rival, Keys: [][]byte{[]byte("b")},
+			})
+			require.NoError(w, err)
+		},
+	}
+	ops := []kvrpcpb.Op{kvrpcpb.Op_Put, kvrpcpb.Op_Lock, kvrpcpb.Op_SharedLock}
+	for name, end := range ends {
+		for _, theirs := range ops {
+			for _, ours := range ops {
+				s, w := newLedStore(t)
+				s.term++
+				w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, second(100), 10*time.Second)
+				if theirs == kvrpcpb.Op_SharedLock {
+					require.Nil(t, w.lockShared(rival, -1, "b"))
+				} else {
+					require.Nil(t, w.lock(rival, -1, "b"))
+				}
+				end(w, theirs)
+				require.False(t, w.interruptedKey(old, "a"), "another key")
+				assert.False(t, passes(w, storage.RangeExclusive), "an exclusive range after %s, %s", theirs, name)
+				assert.Equal(t, theirs == kvrpcpb.Op_SharedLock, passes(w, storage.RangeShared), "shared, %s, %s", theirs, name)
+				commits := prewrite(w, old, ours, false, storage.Uninterrupted)
+				if theirs != kvrpcpb.Op_SharedLock || ours != theirs {
+					assert.False(t, commits, "%s after %s, %s", ours, theirs, name)
+				} else if name == "release" { // a later write record may fail it for another reason
+					assert.True(t, commits, "both are shared")
+				}
+			}
+		}
+	}
 }
