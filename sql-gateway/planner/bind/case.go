@@ -95,7 +95,7 @@ func (c *clause) collate(n *ast.SetCollationExpr) (*scalar.Expr, error) {
 	if !ok {
 		return nil, sqlerr.New(mysql.ErrUnknownCollation, n.Collate)
 	}
-	if e, err = c.b.As(e, scalar.EvalString); err != nil {
+	if e, err = c.b.As(c.b.MarkerAsText(e), scalar.EvalString); err != nil {
 		return nil, err
 	}
 	charset := value.CharsetOf(id)

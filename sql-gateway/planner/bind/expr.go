@@ -243,9 +243,9 @@ func (b *builder) param(p *test_driver.ParamMarkerExpr) (*scalar.Expr, error) {
 		ft = b.ctx.ParamTypes[p.Order]
 	}
 	e := b.Marker(b.ctx.Markers, p.Order, d, ft)
-	switch at := b.ctx.PlaceType(p.Order); {
-	case at != nil && !b.ctx.places[p.Order].assigned:
-		return b.InPlace(e, at)
+	switch at := b.ctx.places[p.Order]; {
+	case at.ft != nil && !at.assigned:
+		return b.inPlace(e, at)
 	case b.ctx.Markers == scalar.ClientMarkers:
 		return b.anyValue(e, parameterLength)
 	}
@@ -259,7 +259,7 @@ func (c *clause) binary(n *ast.BinaryOperationExpr) (*scalar.Expr, error) {
 	if n.Op == opcode.LogicAnd || n.Op == opcode.LogicOr {
 		return c.chain(n)
 	}
-	operands, err := c.buildPeers([]ast.ExprNode{n.L, n.R}, 0, isArithmetic(n.Op))
+	operands, err := c.buildOperands(n)
 	if err != nil {
 		return nil, err
 	}

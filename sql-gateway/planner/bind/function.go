@@ -219,7 +219,7 @@ func (c *clause) trim(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 		return nil, err
 	}
 	for i := range list {
-		if list[i], err = c.b.As(list[i], scalar.EvalString); err != nil {
+		if list[i], err = c.b.As(c.b.MarkerAsText(list[i]), scalar.EvalString); err != nil {
 			return nil, err
 		}
 	}
@@ -274,6 +274,9 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 			return nil, &sqlerr.Error{Code: mysql.ErrTooBigPrecision, Message: "Too-big precision specified for 'CAST'. Maximum is 65."}
 		}
 	case scalar.EvalTime, scalar.EvalDuration:
+		if scalar.EvalOf(ft) == scalar.EvalDuration {
+			e = c.b.MarkerAsDate(e)
+		}
 		ft.Decimal = max(ft.Decimal, 0)
 		if ft.Decimal > scalar.MaxFsp {
 			return nil, sqlerr.New(mysql.ErrTooBigPrecision, ft.Decimal, "CAST", scalar.MaxFsp)

@@ -90,11 +90,7 @@ func (c *clause) comparison(op scalar.CmpOp, ln, rn ast.ExprNode) (*scalar.Expr,
 	if c.b.ctx.isUntypedOperand(ln) && !c.b.ctx.isUntypedOperand(rn) {
 		return c.comparison(scalar.CmpSwapped[op], rn, ln)
 	}
-	l, err := c.operand(ln)
-	if err != nil {
-		return nil, err
-	}
-	r, err := c.operandLike(l, rn)
+	l, r, err := c.comparands(ln, rn)
 	switch {
 	case err != nil:
 		return nil, err

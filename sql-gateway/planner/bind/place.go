@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -26,11 +27,19 @@ type place struct {
 	ft *tipb.FieldType // nil: the parameter keeps the type of its value
 	// assigned is set if the parameter is all that a column is assigned, which converts it by its own rules.
 	assigned bool
+	// operand is set in arithmetic, where ft is the type of the other operand or of the result.
+	operand bool
+	// preferred applies instead of ft if it holds the value. Among strings and other types, it is the type of the first.
+	preferred *tipb.FieldType
 }
 
 // PlaceType returns the type of the place of a parameter in what has been bound, or nil if it has none.
 func (c *Context) PlaceType(marker int) *tipb.FieldType {
-	return c.places[marker].ft
+	p := c.places[marker]
+	if p.operand {
+		return scalar.OperandPlace(p.ft)
+	}
+	return cmp.Or(p.preferred, p.ft)
 }
 
 // Assigns declares that node, which is bound next, is assigned to a column of type ft.
@@ -45,21 +54,19 @@ func (c *Context) Assigns(node ast.ExprNode, ft *tipb.FieldType) {
 // place gives node the type ft if it is untyped. ft may be nil.
 func (c *Context) place(node ast.ExprNode, ft *tipb.FieldType) {
 	if ft != nil && ft.Tp != column.TypeNull && c.isUntyped(node) {
-		c.passPlace(node, ft)
+		c.passPlace(node, place{ft: ft})
 	}
 }
 
-func (c *Context) passPlace(node ast.ExprNode, ft *tipb.FieldType) {
+func (c *Context) passPlace(node ast.ExprNode, p place) {
 	if m, ok := node.(*test_driver.ParamMarkerExpr); ok {
-		c.setPlace(m, place{ft: ft})
+		c.setPlace(m, p)
 		return
 	}
 	operands, numeric := typeSources(node)
-	if numeric {
-		ft = scalar.OperandPlace(ft)
-	}
+	p.operand = p.operand || numeric
 	for _, operand := range operands {
-		c.passPlace(operand, ft)
+		c.passPlace(operand, p)
 	}
 }
 
@@ -71,6 +78,19 @@ func (c *Context) setPlace(m *test_driver.ParamMarkerExpr, p place) {
 		c.places = map[int]place{} // each row of a long INSERT is bound in a copy of c, and has few markers
 	}
 	c.places[m.Order] = p
+}
+
+// inPlace converts a parameter for its place, which has a type and is not an assignment.
+func (b *builder) inPlace(e *scalar.Expr, at place) (*scalar.Expr, error) {
+	if at.operand {
+		return b.InArithmetic(e, at.ft)
+	}
+	if at.preferred != nil && !e.IsNull() {
+		if out, err := b.InPlace(e, at.preferred); err != nil || out.IsConst() && scalar.EvalOf(out.Type) != scalar.EvalString {
+			return out, err
+		}
+	}
+	return b.InPlace(e, at.ft)
 }
 
 // isUntyped reports whether the type of node would come from parameters alone.
@@ -145,9 +165,11 @@ func firstPeer(n *ast.FuncCallExpr) (position int, ok bool) {
 type peers struct {
 	c       *clause
 	numeric bool // the operands are converted to numbers
-	typed   []*scalar.Expr
-	untyped []ast.ExprNode
-	results []**scalar.Expr // of untyped
+	// lossless: a value that the shared type does not hold keeps its own.
+	lossless bool
+	typed    []*scalar.Expr
+	untyped  []ast.ExprNode
+	results  []**scalar.Expr // of untyped
 }
 
 // add sets *result, at the latest in finish.
@@ -175,16 +197,24 @@ func (p *peers) finish() (err error) {
 			ft = scalar.MergeTypes(ft, e.Type)
 		}
 	}
-	if ft != nil && p.numeric {
-		ft = scalar.OperandPlace(ft)
+	at := place{ft: ft, operand: p.numeric}
+	if len(p.typed) > 1 && scalar.EvalOf(ft) == scalar.EvalString && !column.IsVector(ft) && !column.IsGeometry(ft) {
+		at.ft = p.c.b.TextType(scalar.DisplayLen(ft), p.typed...)
+		if first := p.typed[0].Type; scalar.EvalOf(first) != scalar.EvalString {
+			at.preferred = first
+		}
+	}
+	if p.lossless && ft != nil && scalar.EvalOf(ft) != scalar.EvalString {
+		at.ft, at.preferred = p.c.b.ConnType, ft
 	}
 	for i, node := range p.untyped {
 		if ft != nil {
-			p.c.b.ctx.passPlace(node, ft)
+			p.c.b.ctx.passPlace(node, at)
 		}
 		if *p.results[i], err = p.c.build(node); err != nil {
 			return err
 		}
+		*p.results[i] = scalar.LikePeers(*p.results[i], p.typed)
 	}
 	return nil
 }
@@ -208,8 +238,50 @@ func (c *clause) buildPeers(nodes []ast.ExprNode, first int, numeric bool) ([]*s
 	return out, p.finish()
 }
 
+// buildOperands builds the operands of arithmetic, of a bit operation or of XOR. A bit operation takes integers or binary strings.
+func (c *clause) buildOperands(n *ast.BinaryOperationExpr) (out []*scalar.Expr, err error) {
+	nodes, ctx := []ast.ExprNode{n.L, n.R}, c.b.ctx
+	switch {
+	case isArithmetic(n.Op):
+		return c.buildPeers(nodes, 0, true)
+	case n.Op == opcode.LeftShift || n.Op == opcode.RightShift:
+		ctx.place(n.R, scalar.IntType())
+		return c.buildAll(nodes)
+	case n.Op == opcode.LogicXor || ctx.isUntyped(n.L) == ctx.isUntyped(n.R):
+		return c.buildAll(nodes)
+	}
+	typed, untyped := 0, 1
+	if ctx.isUntyped(n.L) {
+		typed, untyped = 1, 0
+	}
+	out = make([]*scalar.Expr, len(nodes))
+	if out[typed], err = c.build(nodes[typed]); err != nil {
+		return nil, err
+	}
+	switch ft := out[typed].Type; {
+	case out[typed].Hex: // the operation decides between bytes and a number
+	case scalar.EvalOf(ft) == scalar.EvalString:
+		ctx.place(nodes[untyped], ft)
+	case scalar.EvalOf(ft) == scalar.EvalTime || scalar.EvalOf(ft) == scalar.EvalDuration:
+		ctx.passPlace(nodes[untyped], place{ft: ft, operand: true})
+	default:
+		ctx.place(nodes[untyped], scalar.IntType())
+	}
+	out[untyped], err = c.build(nodes[untyped])
+	return out, err
+}
+
 // buildArguments builds the arguments of a call.
 func (c *clause) buildArguments(n *ast.FuncCallExpr) ([]*scalar.Expr, error) {
+	if n.FnName.L == ast.Nullif && len(n.Args) == 2 && c.b.ctx.isUntyped(n.Args[0]) { // which is returned, not only compared
+		p, out := peers{c: c, lossless: true}, make([]*scalar.Expr, len(n.Args))
+		for i, arg := range n.Args {
+			if err := p.add(arg, &out[i]); err != nil {
+				return nil, err
+			}
+		}
+		return out, p.finish()
+	}
 	if first, ok := firstPeer(n); ok {
 		return c.buildPeers(n.Args, first, false)
 	}
@@ -235,6 +307,40 @@ func (c *Context) placeBeside(node ast.ExprNode, values []*scalar.Expr) {
 			c.place(field, values[i].Type)
 		}
 	}
+}
+
+// comparands builds both sides of a comparison. If the left row has an untyped field, the rows are built pair by pair.
+func (c *clause) comparands(ln, rn ast.ExprNode) (l comparand, r []*scalar.Expr, err error) {
+	left, right := flatRow(ln), flatRow(rn)
+	if len(left) != len(right) || !slices.ContainsFunc(left, c.b.ctx.isUntyped) {
+		if l, err = c.operand(ln); err == nil {
+			r, err = c.operandLike(l, rn)
+		}
+		return l, r, err
+	}
+	for i := range left {
+		pair, err := c.buildPeers([]ast.ExprNode{left[i], right[i]}, 0, false)
+		if err != nil {
+			return l, nil, err
+		}
+		l.values, l.shape, r = append(l.values, pair[0]), append(l.shape, nil), append(r, pair[1])
+	}
+	return l, r, nil
+}
+
+// flatRow returns the fields of a row in which none can be a row itself, and nil for any other node.
+func flatRow(node ast.ExprNode) []ast.ExprNode {
+	row, ok := astutil.Unparen(node).(*ast.RowExpr)
+	if !ok {
+		return nil
+	}
+	for _, field := range row.Values {
+		switch astutil.Unparen(field).(type) {
+		case *ast.RowExpr, *ast.SubqueryExpr:
+			return nil
+		}
+	}
+	return row.Values
 }
 
 // isUntypedOperand is isUntyped for a value or a row.

@@ -39,7 +39,7 @@ func (c *clause) userVariable(n *ast.VariableExpr) (*scalar.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return scalar.AsVariable(e), nil
+	return scalar.WithOpenScale(scalar.AsVariable(e)), nil
 }
 
 // parameterLength is the length that MySQL declares for a text parameter.

@@ -47,7 +47,8 @@ func arithClass(l, r *Expr) EvalType {
 func (b *Builder) Arithmetic(op opcode.Op, l, r *Expr) (*Expr, error) {
 	switch op {
 	case opcode.Plus, opcode.Minus, opcode.Mul:
-		return b.addOrMultiply(op, l, r)
+		e, err := b.addOrMultiply(op, l, r)
+		return openScaleIf(l.openScale || r.openScale, e), err
 	case opcode.Div:
 		return b.divide(l, r)
 	case opcode.IntDiv:
@@ -176,7 +177,7 @@ func (b *Builder) divide(l, r *Expr) (*Expr, error) {
 	if et == EvalInt {
 		et = EvalDecimal
 	}
-	shown := realSumType(l.Type, r.Type)
+	shown, open := realSumType(l.Type, r.Type), l.openScale
 	l, r, err := b.bothAs(l, r, et)
 	if err != nil {
 		return nil, err
@@ -191,6 +192,10 @@ func (b *Builder) divide(l, r *Expr) (*Expr, error) {
 	_, sb := DecimalShape(r.Type)
 	inc := b.DivIncrement()
 	ft := DecimalType(pa+sb+inc, sa+inc)
+	if open {
+		e, err := b.fullQuotient(ft, b.ExactQuotient(l), b.ExactQuotient(r))
+		return openScaleIf(true, e), err
+	}
 	return b.Call(tipb.ScalarFuncSig_DivideDecimal, "div", ft, l, r)
 }
 
@@ -250,7 +255,14 @@ var bytewise = map[tipb.ScalarFuncSig]tipb.ScalarFuncSig{
 func IsBytes(e *Expr) bool { return IsBinaryString(e.Type) && !e.Hex && !e.IsNull() }
 
 func (b *Builder) bitwise(sig tipb.ScalarFuncSig, name string, l, r *Expr) (*Expr, error) {
-	if shift := sig == tipb.ScalarFuncSig_LeftShift || sig == tipb.ScalarFuncSig_RightShift; shift && IsBytes(l) {
+	shift := sig == tipb.ScalarFuncSig_LeftShift || sig == tipb.ScalarFuncSig_RightShift
+	switch {
+	case shift:
+		l = b.bitOperand(l)
+	case (l.Hex || l.isStringMarker()) && (r.Hex || r.isStringMarker()):
+		l, r = b.bitOperand(l), b.bitOperand(r)
+	}
+	if shift && IsBytes(l) {
 		n, err := b.As(r, EvalInt)
 		if err != nil {
 			return nil, err
@@ -268,7 +280,7 @@ func (b *Builder) bitwise(sig tipb.ScalarFuncSig, name string, l, r *Expr) (*Exp
 
 // Invert is ~v.
 func (b *Builder) Invert(v *Expr) (*Expr, error) {
-	if IsBytes(v) {
+	if v = b.bitOperand(v); IsBytes(v) {
 		return b.Call(expr.SigBitNegBytes, "bitneg", BinaryType(DisplayLen(v.Type)), v)
 	}
 	v, err := b.As(v, EvalInt)
@@ -280,6 +292,12 @@ func (b *Builder) Invert(v *Expr) (*Expr, error) {
 
 // Negate is -v.
 func (b *Builder) Negate(v *Expr) (*Expr, error) {
+	if v.Hex && !b.Frozen {
+		var err error
+		if v, err = b.As(v, EvalReal); err != nil {
+			return nil, err
+		}
+	}
 	if v.IsConst() {
 		if e, ok := negatedConst(v); ok {
 			return e, nil

@@ -73,7 +73,7 @@ func (b *Builder) inCharset(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	case IsBinaryString(ft):
 		return b.Bytes(e)
 	case IsEnumSet(e.Type) && e.IsConst(): // key ranges are built from the name, not from the number
-		return b.Cast(e, StringType(DisplayLen(e.Type), e.Type))
+		return b.CastTo(e, StringType(DisplayLen(e.Type), e.Type))
 	case isTranscoded(ft):
 		return b.FromBytes(e, ft)
 	}
@@ -96,6 +96,32 @@ func (b *Builder) OneCharset(args []*Expr) (err error) {
 	ft := b.TextType(-1, args...)
 	for i, e := range args {
 		if args[i], err = b.inCharset(e, ft); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// editingFuncs are the functions among commonCharsetFuncs that return a modified copy of their first argument.
+var editingFuncs = map[string]bool{"replace": true, "substring_index": true, "lpad": true, "rpad": true, "insert_func": true}
+
+// charsetOfFirst is OneCharset for editingFuncs: the first argument decides between text and bytes, whatever its coercibility.
+func (b *Builder) charsetOfFirst(args []*Expr) (err error) {
+	first := args[0].Type
+	if args[0].IsNull() || IsBinaryString(first) == IsBinaryString(b.TextType(-1, args...)) {
+		return b.OneCharset(args)
+	}
+	for i, e := range args {
+		switch {
+		case EvalOf(e.Type) != EvalString || IsBinaryString(e.Type) == IsBinaryString(first):
+		case IsBinaryString(first):
+			if e, err = b.Bytes(e); err == nil {
+				args[i], err = b.CastTo(e, BinaryType(ByteLen(e.Type)))
+			}
+		default:
+			args[i], err = b.FromBytes(e, first)
+		}
+		if err != nil {
 			return err
 		}
 	}

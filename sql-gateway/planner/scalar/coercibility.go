@@ -4,6 +4,8 @@ import (
 	"math"
 	"strings"
 
+	"github.com/pingcap/tipb/go-tipb"
+
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/datum"
 )
@@ -32,6 +34,7 @@ var collatingArguments = map[string]int{
 	"hex": 0, "oct": 0, "bin": 0, "conv": 0, "to_base64": 0, "md5": 0, "sha": 0, "sha1": 0, "sha2": 0, "format": 0, "inet6_ntoa": 0,
 	"bin_to_uuid": 0, "date_add": 0, "date_sub": 0, "addtime": 0, "subtime": 0,
 	"unhex": 0, "from_base64": 0, "compress": 0, "uncompress": 0, "aes_encrypt": 0, "aes_decrypt": 0,
+	"bitand": 0, "bitor": 0, "bitxor": 0, "bitneg": 0, "leftshift": 0, "rightshift": 0,
 	"lpad": 1, "rpad": 1, "replace": 1, "substring_index": 1, "insert": 1, "trim": 1,
 }
 
@@ -43,9 +46,9 @@ func (b *Builder) inheritCoercion(call *Expr, args []*Expr) {
 			call.Type = recollate(call, args[0].Type).Type
 		}
 	}
-	for _, a := range args {
+	for i, a := range args {
 		switch {
-		case EvalOf(a.Type) != EvalString:
+		case EvalOf(a.Type) != EvalString, !b.Frozen && isCondition(call, i):
 		case a.Coercion < call.Coercion:
 			call.Coercion, call.Yields = a.Coercion, a.Yields
 		case a.Coercion == call.Coercion:
@@ -55,6 +58,14 @@ func (b *Builder) inheritCoercion(call *Expr, args []*Expr) {
 	if conflict := b.CollationOf(FromConflict); call.Type.Collate == conflict.Type.Collate && lacksCollation(args) {
 		call.Coercion = conflict.Coercion
 	}
+}
+
+// isCondition reports whether an argument of a call only selects the result. An ENUM or SET remains a string there.
+func isCondition(call *Expr, position int) bool {
+	if call.Sig == tipb.ScalarFuncSig_CaseWhenString {
+		return position%2 == 0 && position < len(call.Args)-1
+	}
+	return position == 0 && (call.Sig == tipb.ScalarFuncSig_IfString || call.Sig == tipb.ScalarFuncSig_Elt)
 }
 
 // AsVariable gives the value of a user variable or of a stored program's variable the coercibility of a column, as in MySQL.
@@ -70,7 +81,7 @@ func AsVariable(e *Expr) *Expr {
 // AsText converts an operand of a string operation. The text of a JSON value has the collation utf8mb4_bin with the coercibility
 // of a column. The text of a number or time takes the collation of any other operand.
 func (b *Builder) AsText(e *Expr) (*Expr, error) {
-	if EvalOf(e.Type) == EvalJSON {
+	if e = b.MarkerAsText(e); EvalOf(e.Type) == EvalJSON {
 		text, err := b.CastTo(e, FixedText(FromJSON, DisplayLen(e.Type)))
 		if err != nil {
 			return nil, err

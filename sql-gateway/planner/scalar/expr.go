@@ -89,6 +89,8 @@ type Expr struct {
 	Coercion uint8
 	// Yields: in a conflict of collations that MySQL refuses, the other operand's collation applies. See AsVariable.
 	Yields bool
+	// openScale: MySQL declares 30 fraction digits for the number, so a quotient of it shows all computed digits. See WithOpenScale.
+	openScale bool
 }
 
 // Ref refers to a column.

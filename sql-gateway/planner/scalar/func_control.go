@@ -140,6 +140,10 @@ func datesAmongOthers(list []*Expr) (dates *tipb.FieldType) {
 // An argument that is not a time is ignored.
 func (b *Builder) extremeTime(name string, sig tipb.ScalarFuncSig, dates *tipb.FieldType, a []*Expr) (*Expr, error) {
 	fsp, date := 0, a[slices.IndexFunc(a, func(e *Expr) bool { return EvalOf(e.Type) == EvalTime })]
+	leader, err := leadingString(name, a)
+	if err != nil {
+		return nil, err
+	}
 	for i, e := range a {
 		fsp = max(fsp, b.FspFor(e))
 		t, err := b.As(e, EvalTime)
@@ -158,7 +162,11 @@ func (b *Builder) extremeTime(name string, sig tipb.ScalarFuncSig, dates *tipb.F
 	if err != nil {
 		return nil, err
 	}
-	return b.CastTo(best, timeTextType(b.naturalType(best, EvalString)))
+	text, err := b.CastTo(best, timeTextType(b.naturalType(best, EvalString)))
+	if err != nil || b.Frozen || leader == nil || leader.IsNull() {
+		return text, err
+	}
+	return TextCollation{Coercion: leader.Coercion, Yields: leader.Yields}.Apply(recollate(text, leader.Type)), nil
 }
 
 // family makes a call whose arguments and result are all of one type.

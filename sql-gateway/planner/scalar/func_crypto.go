@@ -14,10 +14,10 @@ func cryptoFunctions() map[string]fnDef {
 	return map[string]fnDef{
 		"aes_encrypt": {"ss?ssss", aes(expr.SigAESEncrypt, lenEncrypted)},
 		"aes_decrypt": {"ss?ssss", aes(expr.SigAESDecrypt, lenInBytes)},
-		"uuid_to_bin": fixed("s?b", expr.SigUUIDToBin, binaryOf(16)),
-		"bin_to_uuid": {"s?b", func(b *Builder, name string, a []*Expr) (*Expr, error) {
+		"uuid_to_bin": withOption(fixed("s?b", expr.SigUUIDToBin, binaryOf(16))),
+		"bin_to_uuid": withOption(fnDef{"s?b", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return b.Call(expr.SigBinToUUID, name, StringType(36, b.CollationOf(FromUUID).Type), a...)
-		}},
+		}}),
 		"uuid_short": {"", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			return b.volatileCall(expr.SigUUIDShort, name, UintType())
 		}},

@@ -26,7 +26,7 @@ func mathFunctions() map[string]fnDef {
 			return b.volatileCall(tipb.ScalarFuncSig_RandWithSeedFirstGen, name, RealType(), a...)
 		}},
 		"bit_count": {"x", func(b *Builder, name string, a []*Expr) (*Expr, error) {
-			if IsBytes(a[0]) {
+			if a[0] = b.bitOperand(a[0]); IsBytes(a[0]) {
 				return b.Call(expr.SigBitCountBytes, name, IntType(), a[0])
 			}
 			n, err := b.As(a[0], EvalInt)
@@ -76,8 +76,17 @@ func (b *Builder) Number(e *Expr) (*Expr, EvalType, error) {
 	return e, et, err
 }
 
+// mathOperand is Number for ABS and the functions that round. Unlike arithmetic, they take a hexadecimal literal as a DOUBLE.
+func (b *Builder) mathOperand(e *Expr) (*Expr, EvalType, error) {
+	if !e.Hex || b.Frozen {
+		return b.Number(e)
+	}
+	e, err := b.As(e, EvalReal)
+	return e, EvalReal, err
+}
+
 func abs(b *Builder, name string, a []*Expr) (*Expr, error) {
-	e, et, err := b.Number(a[0])
+	e, et, err := b.mathOperand(a[0])
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +103,7 @@ func abs(b *Builder, name string, a []*Expr) (*Expr, error) {
 
 // round rounds to a number of digits; of a decimal by a constant the result's scale is that number.
 func round(b *Builder, name string, a []*Expr) (*Expr, error) {
-	e, et, err := b.Number(a[0])
+	e, et, err := b.mathOperand(a[0])
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +127,7 @@ func round(b *Builder, name string, a []*Expr) (*Expr, error) {
 }
 
 func truncate(b *Builder, name string, a []*Expr) (*Expr, error) {
-	e, et, err := b.Number(a[0])
+	e, et, err := b.mathOperand(a[0])
 	if err != nil {
 		return nil, err
 	}
@@ -163,7 +172,7 @@ func (b *Builder) roundedShape(e, digits *Expr, carry int) *tipb.FieldType {
 }
 
 func ceilOrFloor(b *Builder, name string, a []*Expr) (*Expr, error) {
-	e, et, err := b.Number(a[0])
+	e, et, err := b.mathOperand(a[0])
 	if err != nil {
 		return nil, err
 	}

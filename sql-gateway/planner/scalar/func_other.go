@@ -16,7 +16,7 @@ import (
 func otherFunctions() map[string]fnDef {
 	return map[string]fnDef{
 		"inet_aton": fixed("s", tipb.ScalarFuncSig_InetAton, UintType), "inet_ntoa": textual("i", tipb.ScalarFuncSig_InetNtoa, lenFixed(15)),
-		"inet6_aton": fixed("s", tipb.ScalarFuncSig_Inet6Aton, binaryOf(16)), "inet6_ntoa": {"s", inet6Text},
+		"inet6_aton": fixed("s", tipb.ScalarFuncSig_Inet6Aton, binaryOf(16)), "inet6_ntoa": {"x", inet6Text},
 		"is_ipv4": addressTest(tipb.ScalarFuncSig_IsIPv4), "is_ipv6": addressTest(tipb.ScalarFuncSig_IsIPv6),
 		"is_ipv4_compat": addressTest(tipb.ScalarFuncSig_IsIPv4Compat),
 		"is_ipv4_mapped": addressTest(tipb.ScalarFuncSig_IsIPv4Mapped),
@@ -31,10 +31,10 @@ func otherFunctions() map[string]fnDef {
 		"uncompress":          fixed("s", tipb.ScalarFuncSig_Uncompress, binaryOf(maxBlobLen)),
 		"uncompressed_length": fixed("s", tipb.ScalarFuncSig_UncompressedLength, IntType),
 		"charset": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
-			return b.TextFrom(FromDescription, ModeOf(b.Ctx.Vars).Charset(cmp.Or(describedType(a[0]).Charset, "binary"))), nil
+			return b.TextFrom(FromDescription, ModeOf(b.Ctx.Vars).Charset(cmp.Or(b.describedType(a[0]).Charset, "binary"))), nil
 		}},
 		"collation": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
-			return b.TextFrom(FromDescription, ModeOf(b.Ctx.Vars).Charset(collationName(describedType(a[0]).Collate))), nil
+			return b.TextFrom(FromDescription, ModeOf(b.Ctx.Vars).Charset(collationName(b.describedType(a[0]).Collate))), nil
 		}},
 		"coercibility": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) { return IntConst(coercibility(a[0])), nil }},
 		"convert": {"xs", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
@@ -49,17 +49,25 @@ func otherFunctions() map[string]fnDef {
 }
 
 // describedType is the type that CHARSET and COLLATION describe. That of a comparison has the collation in which it compares.
-func describedType(e *Expr) *tipb.FieldType {
-	if IsNumeric(e.Type) {
+func (b *Builder) describedType(e *Expr) *tipb.FieldType {
+	_, isMarker := e.MarkerNumber()
+	switch {
+	case e.isClientMarker() && e.IsNull():
+		return b.CollationOf(FromConnection).Type
+	case IsNumeric(e.Type):
 		return IntType()
+	case EvalOf(e.Type) == EvalJSON && !e.IsCol() && !isMarker && !b.Frozen:
+		return b.CollationOf(FromJSON).Type
 	}
-	return e.Type
+	return b.MarkerAsText(e).Type
 }
 
 // coercibility is COERCIBILITY(e): a value that is no string would become one by conversion.
 func coercibility(e *Expr) int64 {
 	switch et := EvalOf(e.Type); {
-	case et == EvalString || e.IsNull():
+	case e.isClientMarker() && e.IsNull():
+		return 4
+	case et == EvalString || isPlainNull(e):
 		return int64(e.Coercion)
 	case et == EvalJSON || e.Type.Tp == column.TypeBit:
 		return 2
@@ -89,9 +97,11 @@ func (b *Builder) nullIfNull(e, result *Expr) (*Expr, error) {
 }
 
 // inet6Text is INET6_NTOA: an address is bytes, and text is none.
-func inet6Text(b *Builder, name string, a []*Expr) (*Expr, error) {
+func inet6Text(b *Builder, name string, a []*Expr) (_ *Expr, err error) {
+	if a[0], err = b.As(a[0], EvalString); err != nil {
+		return nil, err
+	}
 	if !IsBinaryString(a[0].Type) && !a[0].Hex {
-		var err error
 		if a[0], err = b.nullIfNull(a[0], b.TextConst("")); err != nil { // an invalid address, for the warning
 			return nil, err
 		}

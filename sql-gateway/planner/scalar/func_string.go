@@ -91,9 +91,11 @@ func searched(sig tipb.ScalarFuncSig) makeFn {
 	}
 }
 
-// positionType is searchType for a search of needle in haystack. If both are equally coercible, the haystack's collation applies.
+// positionType is searchType for a search of needle in haystack. The haystack's collation applies, unless the needle is binary or
+// has a COLLATE clause. By the frozen rules, it applies only if both are equally coercible.
 func (b *Builder) positionType(name string, needle, haystack *Expr) (*tipb.FieldType, error) {
-	if needle.Coercion == haystack.Coercion && !IsBinaryString(needle.Type) {
+	yields := needle.Coercion == haystack.Coercion || !b.Frozen && needle.Coercion > 0 && !haystack.IsNull()
+	if yields && !IsBinaryString(needle.Type) {
 		return b.searchType(name, haystack)
 	}
 	return b.searchType(name, needle, haystack)
@@ -156,7 +158,8 @@ func HasWeight(ft *tipb.FieldType) bool { return EvalOf(ft) == EvalString && !Is
 
 // weightString is WEIGHT_STRING(s [AS CHAR(n) | AS BINARY(n)]); of what is no string it is NULL.
 func weightString(b *Builder, name string, a []*Expr) (*Expr, error) {
-	text, args := a[0], []*Expr{a[0]}
+	text := b.MarkerAsText(a[0])
+	args := []*Expr{text}
 	if !HasWeight(text.Type) {
 		return NullConst(), nil
 	}
@@ -184,7 +187,9 @@ func format(b *Builder, name string, a []*Expr) (*Expr, error) {
 	case EvalInt:
 		a[0], err = b.As(a[0], EvalInt)
 	default:
-		a[0], err = b.As(a[0], EvalReal)
+		if a[0], err = b.As(a[0], EvalReal); err == nil && !b.Frozen && !a[1].IsVolatile() {
+			a[0], err = b.roundedForFormat(a[0], a[1])
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -196,6 +201,18 @@ func format(b *Builder, name string, a []*Expr) (*Expr, error) {
 		return b.Call(tipb.ScalarFuncSig_FormatWithLocale, name, StringType(lenFormatted(a[0]), b.ConnType), a...)
 	}
 	return b.Call(tipb.ScalarFuncSig_Format, name, StringType(lenFormatted(a[0]), b.ConnType), a...)
+}
+
+// roundedForFormat rounds a DOUBLE as ROUND does, so that both functions agree on a half.
+func (b *Builder) roundedForFormat(x, digits *Expr) (*Expr, error) {
+	negative, err := b.Compare(CmpLT, digits, IntConst(0))
+	if err == nil {
+		digits, err = b.Call(tipb.ScalarFuncSig_IfInt, "if", sameInt(digits.Type), negative, IntConst(0), digits)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return b.Call(tipb.ScalarFuncSig_RoundWithFracReal, "round", RealType(), x, digits)
 }
 
 // inBase writes an integer by sig; of other values, as CONV does, the digits at the front of their text.
@@ -237,7 +254,7 @@ func field(b *Builder, name string, a []*Expr) (*Expr, error) {
 	et, sig := EvalReal, tipb.ScalarFuncSig_FieldReal
 	ints, exact, strs := true, true, true
 	for _, e := range a {
-		if e.IsNull() {
+		if isPlainNull(e) {
 			continue
 		}
 		class := EvalOf(e.Type)

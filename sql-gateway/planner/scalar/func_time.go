@@ -18,15 +18,16 @@ func timeFunctions() map[string]fnDef {
 	m := map[string]fnDef{
 		"date": fixed("t", tipb.ScalarFuncSig_Date, dateOnly), "last_day": fixed("p", tipb.ScalarFuncSig_LastDay, dateOnly),
 		"datediff": fixed("tt", tipb.ScalarFuncSig_DateDiff, IntType), "from_days": fixed("i", tipb.ScalarFuncSig_FromDays, dateOnly),
-		"date_format": textual("ps", tipb.ScalarFuncSig_DateFormatSig, lenOfFormat),
-		"time_format": textual("us", tipb.ScalarFuncSig_TimeFormat, lenOfTimeFormat),
+		"date_format": formatted("ps", tipb.ScalarFuncSig_DateFormatSig, lenOfFormat),
+		"time_format": formatted("us", tipb.ScalarFuncSig_TimeFormat, lenOfTimeFormat),
 		"monthname":   textual("p", tipb.ScalarFuncSig_MonthName, lenFixed(10)),
 		"dayname":     textual("t", tipb.ScalarFuncSig_DayName, lenFixed(10)),
-		"week":        {"t?i", week},
-		"yearweek":    byCount("t?i", 1, typed(IntType), tipb.ScalarFuncSig_YearWeekWithoutMode, tipb.ScalarFuncSig_YearWeekWithMode),
-		"makedate":    fixed("ii", tipb.ScalarFuncSig_MakeDate, dateOnly),
+		"week":        withOption(fnDef{"t?i", week}),
+		"yearweek": withOption(byCount("t?i", 1, typed(IntType),
+			tipb.ScalarFuncSig_YearWeekWithoutMode, tipb.ScalarFuncSig_YearWeekWithMode)),
+		"makedate": fixed("ii", tipb.ScalarFuncSig_MakeDate, dateOnly),
 		"maketime": {"iix", func(b *Builder, name string, a []*Expr) (*Expr, error) {
-			ft := DurationType(FspOf(a[2].Type))
+			ft := DurationType(FspOf(b.wholeSeconds(a[2]).Type))
 			var err error
 			if a[2], err = b.As(a[2], EvalReal); err != nil {
 				return nil, err
@@ -37,7 +38,9 @@ func timeFunctions() map[string]fnDef {
 		"sec_to_time": {"x", secToTime},
 		"period_add":  fixed("ii", tipb.ScalarFuncSig_PeriodAdd, IntType), "period_diff": fixed("ii", tipb.ScalarFuncSig_PeriodDiff, IntType),
 		"convert_tz": {"tss", convertTZ},
-		"time":       {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) { return b.As(a[0], EvalDuration) }},
+		"time": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
+			return b.As(b.MarkerAsDate(a[0]), EvalDuration)
+		}},
 		"timestamp": {"t?u", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			ft := TimeType(column.TypeDatetime, FspOf(a[0].Type))
 			if len(a) == 1 {
@@ -74,6 +77,26 @@ func timeFunctions() map[string]fnDef {
 	return m
 }
 
+// formatted defines a function that writes a time in the format that is its second argument.
+func formatted(args string, sig tipb.ScalarFuncSig, length func(a []*Expr) int) fnDef {
+	return fnDef{args, func(b *Builder, name string, a []*Expr) (*Expr, error) {
+		return b.callFormat(sig, name, b.sizedText(length, a), a)
+	}}
+}
+
+// callFormat makes a call that writes a time. ft has the collation of the format. The result has that of the connection, unless the
+// format needs another character set.
+func (b *Builder) callFormat(sig tipb.ScalarFuncSig, name string, ft *tipb.FieldType, a []*Expr) (*Expr, error) {
+	text, err := b.Call(sig, name, ft, a...)
+	like := b.CollationOf(FromConnection).Type
+	if err != nil || b.Frozen || SameCollate(ft, like) || ft.Charset != like.Charset {
+		return text, err
+	}
+	out := *recollate(text, like)
+	out.Yields = true
+	return &out, nil
+}
+
 // week is WEEK(date[, mode]); the mode is default_week_format unless the call says it.
 func week(b *Builder, name string, a []*Expr) (*Expr, error) {
 	if len(a) == 1 && b.Ctx.Vars != nil {
@@ -100,7 +123,16 @@ func secToTime(b *Builder, name string, a []*Expr) (*Expr, error) {
 	return b.Call(tipb.ScalarFuncSig_SecToTime, name, ft, seconds)
 }
 
+// wholeSeconds makes a hexadecimal literal its number, so that a time computed from it has no fraction digits.
+func (b *Builder) wholeSeconds(e *Expr) *Expr {
+	if e.Hex && !b.Frozen {
+		return HexNumber(e)
+	}
+	return e
+}
+
 func fromUnixTime(b *Builder, name string, a []*Expr) (*Expr, error) {
+	a[0] = b.wholeSeconds(a[0])
 	ft := TimeType(column.TypeDatetime, FspOf(a[0].Type))
 	var err error
 	if a[0], err = b.As(a[0], EvalDecimal); err != nil {
@@ -109,7 +141,7 @@ func fromUnixTime(b *Builder, name string, a []*Expr) (*Expr, error) {
 	if len(a) == 1 {
 		return b.Call(tipb.ScalarFuncSig_FromUnixTime1Arg, name, ft, a...)
 	}
-	return b.Call(tipb.ScalarFuncSig_FromUnixTime2Arg, name, b.TextType(lenOfFormat(a), a[1]), a...)
+	return b.callFormat(tipb.ScalarFuncSig_FromUnixTime2Arg, name, b.TextType(lenOfFormat(a), a[1]), a)
 }
 
 // tsoLogicalBits are the low bits of a timestamp of the placement driver, which tell those of one millisecond apart.
@@ -130,6 +162,9 @@ func parseTSO(b *Builder, _ string, a []*Expr) (*Expr, error) {
 
 // unixTimestamp is 0 for a value that is not a date.
 func unixTimestamp(b *Builder, name string, a []*Expr) (*Expr, error) {
+	if a[0].Hex && !IsDatetimeText(a[0]) {
+		a[0] = b.wholeSeconds(a[0])
+	}
 	t, err := b.As(a[0], EvalTime)
 	if err == nil && a[0].IsConst() && !t.IsConst() && EvalOf(a[0].Type) == EvalString { // an invalid date has all digits
 		t, err = b.Cast(a[0], TimeType(column.TypeDatetime, MaxFsp))
@@ -223,8 +258,13 @@ func timeDiff(b *Builder, name string, a []*Expr) (*Expr, error) {
 }
 
 // addTime is ADDTIME and SUBTIME. A signature is named by the classes of both arguments; the second must be a TIME. What
-// is no time counts as text.
-func addTime(b *Builder, name string, a []*Expr) (*Expr, error) {
+// is no time counts as text, but a parameter is a TIME unless it spells a date.
+func addTime(b *Builder, name string, a []*Expr) (_ *Expr, err error) {
+	if a[0] = b.MarkerAsDate(a[0]); a[0].isClientMarker() && !isTemporal(a[0].Type) && !IsDatetimeText(a[0]) {
+		if a[0], err = b.As(a[0], EvalDuration); err != nil {
+			return nil, err
+		}
+	}
 	word := map[string]string{"addtime": "Add", "subtime": "Sub"}[name]
 	fsp := max(FspOf(a[0].Type), b.FspFor(a[1]))
 	first, ft, et := "String", timeTextType(b.TextType(datetimeLen+1+MaxFsp, a[0])), EvalString
@@ -235,7 +275,6 @@ func addTime(b *Builder, name string, a []*Expr) (*Expr, error) {
 		first, ft, et = "Duration", DurationType(fsp), EvalDuration
 	}
 	sig := word + first + "And"
-	var err error
 	if EvalOf(a[1].Type) == EvalTime { // its time of day
 		if a[1], err = b.As(a[1], EvalDuration); err != nil {
 			return nil, err

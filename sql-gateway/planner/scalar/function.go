@@ -131,7 +131,10 @@ func (b *Builder) convertAndMake(d fnDef, name string, args []*Expr) (*Expr, err
 				return nil, err
 			}
 		}
-		if l == 's' && !strings.HasPrefix(name, "json_") {
+		if l == 'u' && i == 0 {
+			args[i] = b.MarkerAsDate(args[i])
+		}
+		if l == 's' && !strings.HasPrefix(name, "json_") && !(i == 0 && countsBytes(name, args[0])) {
 			var err error
 			if args[i], err = b.AsText(args[i]); err != nil {
 				return nil, err
@@ -151,7 +154,11 @@ func (b *Builder) convertAndMake(d fnDef, name string, args []*Expr) (*Expr, err
 		}
 	}
 	if commonCharsetFuncs[name] {
-		if err := b.OneCharset(args); err != nil {
+		unify := b.OneCharset
+		if editingFuncs[name] && !b.Frozen {
+			unify = b.charsetOfFirst
+		}
+		if err := unify(args); err != nil {
 			return nil, err
 		}
 	}

@@ -86,6 +86,18 @@ func byCount(args string, least int, ft func(b *Builder, a []*Expr) *tipb.FieldT
 	}}
 }
 
+// withOption makes NULL mean 0 in the optional second argument of a function.
+func withOption(d fnDef) fnDef {
+	return fnDef{d.args, func(b *Builder, name string, a []*Expr) (_ *Expr, err error) {
+		if len(a) > 1 && !b.Frozen && (a[1].IsNull() || !a[1].IsConst() && !NotNull(a[1].Type)) {
+			if a[1], err = b.Call(tipb.ScalarFuncSig_IfNullInt, "ifnull", sameInt(a[1].Type), a[1], IntConst(0)); err != nil {
+				return nil, err
+			}
+		}
+		return d.make(b, name, a)
+	}}
+}
+
 func typed(f func() *tipb.FieldType) func(*Builder, []*Expr) *tipb.FieldType {
 	return func(*Builder, []*Expr) *tipb.FieldType { return f() }
 }

@@ -159,7 +159,12 @@ func IsEnumSet(ft *tipb.FieldType) bool { return ft.Tp == column.TypeEnum || ft.
 // CastTo converts e to type ft.
 func (b *Builder) CastTo(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	if e.IsNull() || e.Type.Tp == column.TypeNull { // a column of that type is NULL in every row
-		return &Expr{Kind: KindConst, Type: Nullable(ft), Coercion: 6}, nil
+		null := Const(datum.Datum{}, Nullable(ft))
+		isVariable := e.Yields && e.Coercion == 2 || e.Type.Tp == column.TypeBit && e.param != nil
+		if isVariable && EvalOf(ft) == EvalString {
+			null.Coercion, null.Yields = 2, true
+		}
+		return null, nil
 	}
 	if sameShape(e.Type, ft) {
 		return e, nil

@@ -38,6 +38,8 @@ func (b *Builder) markerConst(kind MarkerKind, d datum.Datum, ft *tipb.FieldType
 	switch {
 	case kind == VariableMarkers:
 		return AsVariable(e)
+	case kind == ClientMarkers && d.Kind() == datum.Decimal:
+		e.openScale = true
 	case kind == ClientMarkers && d.Kind() == datum.Bytes && !IsBinaryString(e.Type):
 		like := b.CollationOf(FromConnection).Type
 		if like.Charset == e.Type.Charset || charset.Find(like.Charset).Has(d.Bytes()) { // a variable may have other characters
@@ -78,25 +80,66 @@ func declaredConst(d datum.Datum, ft *tipb.FieldType) *Expr {
 	return e
 }
 
+// isPlainNull reports whether e is a NULL whose type does not matter. That of a variable does.
+func isPlainNull(e *Expr) bool { return e.IsNull() && (e.param == nil || e.Type.Tp == column.TypeNull) }
+
 // InPlace converts a client's parameter for a place of the given type, such as that of the column to which it is added. Many
 // drivers send all values as text, which would otherwise be computed as DOUBLE, or compared as text. As in MySQL, a value may need
-// a wider type than the place has: '1.5' beside an integer is a decimal. Numbers and times that arrive as such keep their types.
+// a wider type than the place has: '1.5' beside an integer is a decimal. Times that arrive as such keep their types, and so
+// do numbers in an exact place.
 func (b *Builder) InPlace(e *Expr, place *tipb.FieldType) (*Expr, error) {
+	out, err := b.convertMarker(e, place)
+	if err != nil {
+		return nil, err
+	}
+	return openScaleIf(EvalOf(place) == EvalDecimal || EvalOf(out.Type) == EvalDecimal, out), nil
+}
+
+// InArithmetic is InPlace for an operand of arithmetic whose other operand has the type peer. Beside a time, a parameter is a
+// number unless it spells a time.
+func (b *Builder) InArithmetic(e *Expr, peer *tipb.FieldType) (*Expr, error) {
+	if isTemporal(peer) && e.ValueKind() == datum.Bytes && e.Is(func(d datum.Datum) bool {
+		_, whole, _ := value.ParseFloat(d.Bytes())
+		return !whole
+	}) {
+		if t := b.computed(e, spelledIn(EvalOf(peer))); t != nil {
+			return t, nil
+		}
+	}
+	return b.InPlace(e, OperandPlace(peer))
+}
+
+// spelledIn returns the function that reads a text in a temporal class.
+func spelledIn(class EvalType) func(*Builder, *Expr) *Expr {
+	if class == EvalTime {
+		return (*Builder).spelledTime
+	}
+	return spelledDuration
+}
+
+func (b *Builder) convertMarker(e *Expr, place *tipb.FieldType) (*Expr, error) {
 	class := EvalOf(place)
+	if class == EvalString && place.Charset == binText.Charset {
+		e = b.MarkerAsText(e)
+	}
 	var read func(b *Builder, e *Expr) *Expr
 	switch {
+	case IsBinaryString(place) && e.isStringMarker() && !column.IsVector(place) && !column.IsGeometry(place):
+		return TextCollation{Coercion: e.Coercion, Yields: true}.Apply(markerAsBytes(e)), nil // see MarkerAsText
 	case class == EvalString && EvalOf(e.Type) == EvalString && e.Type.Charset == place.Charset:
 		return recollate(e, place), nil // FIELD compares in the collation of its first argument
 	case class == EvalString || class == EvalJSON || place.Tp == column.TypeNull:
 		return e, nil
 	case e.IsNull():
 		return Const(datum.Datum{}, Nullable(PlainNumberType(place))), nil
+	case isTemporal(place) && IsNumeric(e.Type):
+		return b.numberAsTime(e, place)
+	case class == EvalReal && IsNumeric(e.Type):
+		return b.As(e, class)
 	case e.ValueKind() != datum.Bytes:
 		return e, nil
-	case class == EvalTime:
-		read = (*Builder).spelledTime
-	case class == EvalDuration:
-		read = spelledDuration
+	case isTemporal(place):
+		read = spelledIn(class)
 	default:
 		unsigned := IsUnsigned(place)
 		read = func(_ *Builder, e *Expr) *Expr { return spelledNumber(e.val.Bytes(), class, unsigned) }
@@ -112,6 +155,28 @@ func (b *Builder) InPlace(e *Expr, place *tipb.FieldType) (*Expr, error) {
 		return b.CastTo(e, dateOnly())
 	}
 	return b.As(e, class) // with its warning
+}
+
+// numberAsTime converts a number for a temporal place. One that spells no time becomes NULL with a warning, so that a count of
+// seconds does not compare as less than every date. Zero, and other dates that sql_mode may forbid, stay numbers and find
+// their rows.
+func (b *Builder) numberAsTime(e *Expr, place *tipb.FieldType) (t *Expr, err error) {
+	isZero := func(d datum.Datum) bool { return len(bytes.Trim(d.AppendText(nil, e.Type), "0.")) == 0 }
+	isShort := func(d datum.Datum) bool { return len(d.AppendText(nil, e.Type)) <= len("20200131") }
+	switch {
+	case EvalOf(place) == EvalDuration:
+		return b.As(e, EvalDuration)
+	case e.Is(isZero):
+		return e, nil
+	case place.Tp == column.TypeDate && e.Is(isShort):
+		t, err = b.CastTo(e, dateOnly())
+	default:
+		t, err = b.As(e, EvalTime)
+	}
+	if err == nil && !t.IsConst() && isTimeNumber(e) {
+		return e, nil
+	}
+	return t, err
 }
 
 // parameterDigits is the least number of integer digits in the type of a decimal parameter. With one type for all usual amounts,
@@ -177,7 +242,7 @@ func spelledDuration(_ *Builder, e *Expr) *Expr {
 // OperandPlace returns the type that a parameter takes in arithmetic with an operand of type ft.
 func OperandPlace(ft *tipb.FieldType) *tipb.FieldType {
 	if IsNumeric(ft) {
-		return ft
+		return PlainNumberType(ft)
 	}
 	return ClassType(numberClass(&Expr{Type: ft}))
 }

@@ -48,6 +48,33 @@ var fullPrecisionResult = map[tipb.ScalarFuncSig]bool{
 	tipb.ScalarFuncSig_GreatestDecimal: true, tipb.ScalarFuncSig_LeastDecimal: true,
 }
 
+// WithOpenScale marks a decimal whose scale is not known before the execution: that of a parameter or a user variable.
+func WithOpenScale(e *Expr) *Expr { return openScaleIf(EvalOf(e.Type) == EvalDecimal, e) }
+
+func openScaleIf(open bool, e *Expr) *Expr {
+	if !open || e == nil {
+		return e
+	}
+	c := *e
+	c.openScale = true
+	return &c
+}
+
+// fullQuotient is l / r with all computed digits. ft is the type that would be displayed. MySQL cuts the last digit, whereas the
+// executor rounds it if the divisor has a fraction.
+func (b *Builder) fullQuotient(ft *tipb.FieldType, l, r *Expr) (*Expr, error) {
+	const guardDigits = 9
+	ft = withDigits(ft, value.QuotientDigits(column.Scale(l.Type), column.Scale(r.Type), b.DivIncrement()))
+	if column.Scale(r.Type) == 0 {
+		return b.Call(tipb.ScalarFuncSig_DivideDecimal, "div", ft, l, r)
+	}
+	long, err := b.Call(tipb.ScalarFuncSig_DivideDecimal, "div", withDigits(ft, column.Scale(ft)+guardDigits), l, r)
+	if err != nil {
+		return nil, err
+	}
+	return b.Call(tipb.ScalarFuncSig_TruncateDecimal, "truncate", ft, long, IntConst(int64(column.Scale(ft))))
+}
+
 // exactQuotients returns args at full precision if sig is in fullPrecisionArgs, and unchanged otherwise.
 func (b *Builder) exactQuotients(sig tipb.ScalarFuncSig, args []*Expr) []*Expr {
 	if !fullPrecisionArgs[sig] {
