@@ -72,7 +72,7 @@ func open(t *testing.T, name, dsn string) *server {
 	conn, err := db.Conn(context.Background())
 	require.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
-	return &server{name, conn}
+	return &server{name, dsn, conn}
 }
 
 func openOurs(t *testing.T) *server {

@@ -14,6 +14,7 @@ import (
 // server is one connection to a server under comparison.
 type server struct {
 	name string
+	dsn  string
 	conn *sql.Conn
 }
 

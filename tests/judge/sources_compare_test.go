@@ -3,7 +3,6 @@ package judge
 import (
 	"bufio"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"math"
 	"math/big"
@@ -34,7 +33,7 @@ const programCalls = 100
 // observeSources evaluates calls with each source for which wanted is true. The first source has all calls.
 func observeSources(t *testing.T, s *server, calls []corner.Call, wanted func(call, source int) bool) []sourceCase {
 	o := &observer{t, s}
-	o.run(sourcesSetup(fmt.Sprint("judge_sources_", *seed))...)
+	o.run(sourcesSetup(sourcesDatabase())...)
 	var out []sourceCase
 	for k, src := range sources {
 		var chosen []corner.Call
@@ -72,8 +71,13 @@ func openMySQLMode(t *testing.T) *server {
 func TestSources(t *testing.T) {
 	oracle, ours := openOracle(t), openMySQLMode(t)
 	all := func(int, int) bool { return true }
+	seen := map[corner.Call]bool{}
 	for round := range uint64(*rounds) {
-		calls := sourceCalls(*seed*1000 + round)
+		calls := slices.DeleteFunc(sourceCalls(*seed*1000+round), func(c corner.Call) bool {
+			repeated := seen[c]
+			seen[c] = true
+			return repeated
+		})
 		compareSources(t, observeSources(t, ours, calls, all), observeSources(t, oracle, calls, all))
 	}
 }
@@ -114,6 +118,8 @@ func TestRecordedSources(t *testing.T) {
 type sourceDifference struct {
 	source, expr string
 	ours, oracle evaluation
+	// plain has the oracle's answers if the argument is a column and, unless a sample omits it, a literal.
+	plain []evaluation
 }
 
 // compareSources checks the cases of all other sources. It skips an expression if the servers already disagree on its value or type
@@ -121,9 +127,13 @@ type sourceDifference struct {
 func compareSources(t *testing.T, ours, oracle []sourceCase) {
 	require.Len(t, ours, len(oracle), "record the answers again")
 	skipped, counts, compared := map[string]bool{}, map[string]int{}, 0
+	plain := map[string][]evaluation{}
 	for i, want := range oracle {
 		require.Equal(t, want.Expr, ours[i].Expr, "record the answers again")
-		d := sourceDifference{want.Source, want.Expr, ours[i].evaluation, want.evaluation}
+		d := sourceDifference{want.Source, want.Expr, ours[i].evaluation, want.evaluation, plain[want.Expr]}
+		if d.source == "column" || d.source == "literal" {
+			plain[d.expr] = append(plain[d.expr], d.oracle)
+		}
 		if d.source == sources[0].name && (!d.sameValue() || d.ours.Type != d.oracle.Type) {
 			skipped[d.expr] = true
 		}
@@ -146,7 +156,7 @@ func compareSources(t *testing.T, ours, oracle []sourceCase) {
 		t.Logf("%6d  %s", counts[name], name)
 	}
 	t.Logf("%d cases compared, %d expressions skipped", compared, len(skipped))
-	require.Greater(t, compared, len(oracle)*3/4)
+	require.GreaterOrEqual(t, compared, len(oracle)*3/4)
 }
 
 // sameValue ignores trailing zeros of fractions: MySQL declares 30 or 6 digits for a parameter or a user variable.
@@ -155,7 +165,7 @@ func (d sourceDifference) sameValue() bool {
 	if a.Failed || b.Failed || a.Value == b.Value || a.Value == "" || b.Value == "" {
 		return a.Failed == b.Failed && a.Value == b.Value
 	}
-	if b.Type == "real" {
+	if b.Type == "real" || d.source == "NEW.c" && d.plain[0].Type == "real" {
 		x, y := numberIn(a.Value), numberIn(b.Value)
 		return x != nil && y != nil && isClose(x, y, 1e-14)
 	}

@@ -2,7 +2,8 @@ package judge
 
 import "strings"
 
-// knownOfSource is a kind of difference that docs/reference/limitations.md lists under its name.
+// knownOfSource is a kind of difference that docs/reference/limitations.md lists under its name. The comment on its rule gives
+// the cause. Most rules apply only if Scree's value is the one that MySQL computes for a column; see asColumn.
 type knownOfSource struct {
 	name    string
 	matches func(sourceDifference) bool
@@ -16,55 +17,152 @@ func (d sourceDifference) has(source, expr string) bool {
 // onlyCollation reports whether the values and their types agree.
 func (d sourceDifference) onlyCollation() bool { return d.sameValue() && d.ours.Type == d.oracle.Type }
 
+// onlyOracleFails reports whether MySQL refuses what Scree computes.
+func (d sourceDifference) onlyOracleFails() bool { return d.oracle.Failed && !d.ours.Failed }
+
+// asColumn reports whether Scree returns the value that MySQL returns if the argument is a column. The column of doubles is a
+// FLOAT, so for them a literal also counts.
+func (d sourceDifference) asColumn() bool {
+	for i, answer := range d.plain {
+		if d.oracle = answer; (i == 0 || d.has(``, `\{v_float`)) && d.sameValue() {
+			return true
+		}
+	}
+	return false
+}
+
 func (d sourceDifference) within(tolerance float64) bool {
 	x, y := numberIn(d.ours.Value), numberIn(d.oracle.Value)
 	return x != nil && y != nil && isClose(x, y, tolerance)
 }
 
 const (
-	temporalValue = `v_(date|time)`
-	numericValue  = `v_(int|unsigned|small|float|decimal|year|bit)`
-	textValue     = `v_(text|set|enum)`
-	bitOperation  = `[&|^~]|<<|>>|BIT_COUNT`
+	temporalValue  = `v_(date|time)`
+	numericValue   = `v_(int|unsigned|small|float|decimal|year|bit)`
+	textValue      = `v_(text|set|enum)`
+	comparesValues = `[<=>] |BETWEEN| IN |NULLIF|^CASE [^W]`
+	latin1         = "latin1_swedish_ci"
 )
 
+// hasBoth reports whether the expression matches two patterns, in any order.
+func (d sourceDifference) hasBoth(source, a, b string) bool {
+	return d.has(source, a) && d.has(source, b)
+}
+
+// dateAsTime reports whether a parameter with a date stands where MySQL expects a TIME.
+func (d sourceDifference) dateAsTime() bool {
+	return d.has(`parameter`, `^((ADD|SUB)TIME|TIME_TO_SEC)\(\{v_date`) || d.hasBoth(`parameter`, `\{v_date`, `peers.v_time`)
+}
+
+const lostInPlace = "a parameter that its place cannot hold"
+
 var knownOfSources = []knownOfSource{
+	// Error 1525 for a constant that is not a date, and 3141 to 3146 for a parameter that is not declared as text.
 	{"arguments that MySQL refuses", func(d sourceDifference) bool {
-		return d.oracle.Failed && !d.ours.Failed && (d.has(`literal|view`, temporalValue) || d.has(`parameter`, `JSON_`))
+		return d.onlyOracleFails() &&
+			(d.hasBoth(`literal|view`, temporalValue, comparesValues) || d.has(`parameter`, `JSON_|MEMBER OF`))
 	}},
+	// Coercibility 1 marks a conflict of collations, with which the next comparison fails.
 	{"mixes that MySQL refuses (1267, 1271, 3854)", func(d sourceDifference) bool {
-		return d.has(`user variable|view`, textValue+`.*`+textValue) && (d.oracle.Failed && !d.ours.Failed || d.oracle.Coercibility == 1)
+		return d.has(`user variable|view`, `peers.`+textValue) &&
+			(d.onlyOracleFails() || d.oracle.Coercibility == 1 && (d.sameValue() || d.asColumn()))
 	}},
+	// MySQL reports latin1 for a computed time and binary for a stored one. Against its manual, JSON_VALID of a NULL that is not
+	// text is 0, and a number in a user variable has the coercibility 2.
 	{"character set and weight of other types", func(d sourceDifference) bool {
-		isText := d.oracle.Type == "text" || d.oracle.Type == "bytes"
-		return d.has(`NULL|variable`, `^(COERCIBILITY|CHARSET|COLLATION)\(`) ||
-			d.onlyCollation() && (!isText && d.ours.Collation == "" || d.has(``, `JSON_VALUE`))
+		return d.onlyCollation() && d.ours.Collation == "" && d.oracle.Collation == latin1 ||
+			d.has(``, `^CHARSET`) && d.oracle.Value == `"latin1"` || d.has(`NULL routine`, `^JSON_VALID`) && d.ours.Value == "" ||
+			d.has(`user variable`, `^COERCIBILITY\(\{`+numericValue)
 	}},
+	// The same faults reach the text that is made of such a value, to which the manual gives the connection's collation. NULLIF
+	// of a time is such a text.
 	{"collation of converted values", func(d sourceDifference) bool {
-		return d.onlyCollation() && (d.has(`user variable`, `\{(`+numericValue+`|`+temporalValue+`)`) ||
-			d.oracle.Collation == "latin1_swedish_ci" || d.has(``, `DATE_FORMAT|INSERT\(.*`+temporalValue) ||
-			d.has(`NULL`, `COALESCE|IF|CASE `))
+		return d.onlyCollation() &&
+			(d.has(`user variable`, `\{(`+numericValue+`|`+temporalValue+`)`) || d.oracle.Collation == latin1) ||
+			d.has(`parameter`, `^NULLIF`) && d.sameValue() && d.oracle.Collation == latin1
 	}},
+	// Not a fault of MySQL: existing indexes on JSON_VALUE have utf8mb4_bin, and serve only comparisons in that collation.
+	{"collation of JSON_VALUE", func(d sourceDifference) bool {
+		return d.onlyCollation() && d.has(``, `^JSON_VALUE`) && d.oracle.Collation == "utf8mb4_0900_bin"
+	}},
+	// MySQL truncates a DOUBLE in a user variable to an integer, and rounds every other one. It gives a DATETIME or TIME parameter
+	// six fraction digits that were not sent.
 	{"digits of parameters and user variables", func(d sourceDifference) bool {
-		return d.has(`parameter|user variable`, ` / `) && d.within(1e-3) || d.has(`double`, `^FORMAT\(`) ||
-			d.has(`user variable`, `\{v_float\}`) && (d.has(``, `SIGNED`) || d.has(``, bitOperation))
+		return d.asColumn() && (d.has(`user variable`, `\{v_float\}`) ||
+			d.has(`temporal`, ` / |^(\w*LENGTH|HEX|CRC32|REVERSE|RIGHT|[LR]PAD|INSERT|MID|CONCAT\w*)\(.*\{v_(date)?time`))
 	}},
-	{"a parameter beside a YEAR", func(d sourceDifference) bool { return d.has(`parameter`, `peers.v_year`) }},
-	{"types of numeric results", func(d sourceDifference) bool { return d.has(``, `IF\(|CASE `) && d.within(1e-6) }},
-	{"NULL and negative options", func(d sourceDifference) bool { return d.has(`NULL`, `WEEK\(|BIN_TO_UUID`) }},
+	// Beside a YEAR or BIT, MySQL drops what these types cannot hold. In a bit operation with a DOUBLE, it drops an integer's
+	// digits. Its NULLIF returns a text as 0 after comparing it with a number.
+	{lostInPlace, func(d sourceDifference) bool {
+		return d.asColumn() && d.has(`parameter`, `peers.v_(year|bit)|peers.v_float [&|^]|[&|^] peers.v_float|^NULLIF\(\{`) ||
+			d.hasBoth(`text parameter`, `^(IF|CASE |COALESCE).*\{`+temporalValue, `peers.v_bit`)
+	}},
+	// In arithmetic with a date, MySQL converts a number to a date, which drops its fraction.
+	{lostInPlace, func(d sourceDifference) bool {
+		return d.hasBoth(`parameter`, `peers.`+temporalValue, ` [-+*/%&|^] |DIV|MOD`) &&
+			(d.asColumn() || d.has(`double`, ``) && d.within(1e-5))
+	}},
+	// Where it expects a TIME, MySQL drops the date, and reads the text 2020-02-28T10:00:00 as 00:20:20.
+	{lostInPlace, func(d sourceDifference) bool {
+		return d.dateAsTime() && (d.asColumn() || d.has(`text|blob`, ``) && !d.ours.Failed)
+	}},
+	// MySQL returns a text in a column that it has declared as a number. Scree declares text, or warns of the conversion.
+	{lostInPlace, func(d sourceDifference) bool {
+		isNumber := d.oracle.Type == "exact" || d.oracle.Type == "real"
+		return d.has(`parameter`, `^(IF|CASE |NULLIF)`) && isNumber && d.oracle.Value != "" && numberIn(d.oracle.Value) == nil
+	}},
+	// MySQL gives a TIME parameter the date 0000-00-00, and reads the text 9:00:00 as the year 9: WEEK(?) is 613566757.
+	{"a time of day as a parameter", func(d sourceDifference) bool {
+		return d.has(`temporal`, `\{v_time\}`) && d.asColumn() ||
+			d.has(`text parameter`, `\{v_time\}`) && !d.ours.Failed &&
+				(d.asColumn() || d.ours.Value == "" || d.has(``, `peers.v_date`))
+	}},
+	// MySQL shows the digits of the branch that it takes, unless the plan has a temporary table. Its NULLIF returns a literal as
+	// it was converted for the comparison.
+	{"types of numeric results", func(d sourceDifference) bool {
+		return d.has(`NULL`, `^(IF\(|CASE )`) && d.within(0) ||
+			d.asColumn() && (d.has(`NEW`, `^(IF\(|CASE |ANY_VALUE).*\{v_float`) ||
+				d.has(`literal|view`, `^NULLIF\(\{.*peers.`+numericValue))
+	}},
+	// MySQL casts a variable of these types by its text, and a column by its number.
+	{"ENUM and SET variables in CAST", func(d sourceDifference) bool {
+		return d.has(`routine|NEW`, `^CAST\(\{v_(set|enum)`) && d.asColumn()
+	}},
+	// MySQL compares a TIME with a string as text or as a time, depending on which of them is constant. Beside a YEAR it cuts a
+	// constant to its year, and in a list with a date it takes all non-dates for equal.
 	{"times beside other types", func(d sourceDifference) bool {
-		return d.has(``, `[<=>]|BETWEEN| IN |NULLIF`) && d.has(``, temporalValue) && d.has(``, numericValue) ||
-			d.has(`variable|parameter`, `v_time.*v_date|v_date.*v_time`) || d.has(`double`, temporalValue+`.* [-+*/] `)
+		return d.has(``, comparesValues) && (d.hasBoth(``, `peers.(v_bytes|`+textValue+`)`, `peers.v_time`) ||
+			d.asColumn() && (d.hasBoth(`literal|view|variable`, temporalValue, `v_year|v_time`) ||
+				d.hasBoth(`parameter`, `peers.`+temporalValue, ` IN |BETWEEN`)))
 	}},
+	// MySQL reads a date as 00:20:20 in a variable, and drops the day of a TIMESTAMP literal.
 	{"dates where a TIME is expected", func(d sourceDifference) bool {
-		return d.has(`text parameter`, `\{v_time\}|(ADD|SUB)TIME\(`) || d.has(`literal`, `EXTRACT\(DAY_`)
+		return d.asColumn() && d.has(`literal|user variable`, `^(EXTRACT|ADDTIME|SUBTIME)\(.*\{v_date`)
 	}},
-	{"incomplete dates", func(d sourceDifference) bool { return d.has(``, `UNIX_TIMESTAMP\(\{v_bytes|`+textValue+`\} AS YEAR`) }},
+	// What is not a date or a year gives 0 or NULL in MySQL, depending on its source. A DATE parameter has no year.
+	{"incomplete dates", func(d sourceDifference) bool {
+		return d.asColumn() && (d.has(`routine`, `^UNIX_TIMESTAMP`) || d.has(`temporal`, ` AS YEAR`)) ||
+			d.has(`parameter`, ` AS YEAR`) && d.ours.Value == "" && d.oracle.Value == `"0"`
+	}},
+	// MySQL returns the byte of a BIT as the digits of an integer, and reads that byte as the text of a time. The type of an opaque
+	// value depends on its source.
 	{"BIT and hexadecimal literals as strings", func(d sourceDifference) bool {
-		return d.has(`literal|user variable`, `\{v_bit\}`) && d.oracle.Type == "bytes" || d.has(`parameter`, `IF.*v_bit`) ||
-			d.has(`user variable`, `JSON_.*\{v_b`) && strings.Contains(d.oracle.Value, "base64:")
+		return d.has(``, `^(IF|CASE |COALESCE).*v_bit`) && re(`^"\\x0[35]"$`).MatchString(d.oracle.Value) ||
+			d.has(``, `^\w*TIME\w*\(.*peers.v_bit`) && d.oracle.Value == "" && !d.oracle.Failed ||
+			d.has(`user variable`, `JSON_.*\{v_b`) && strings.Replace(d.oracle.Value, "type250", "type15", 1) == d.ours.Value
 	}},
+	// MySQL takes a document in a BLOB parameter for an opaque value, and refuses it from any other source. Scree's CAST of bytes
+	// fails or warns.
+	{"binary strings in JSON", func(d sourceDifference) bool {
+		return d.has(`blob|EXECUTE`, `JSON.*\{v_json|OF\(\{v_json|^JSON_VALID`) && d.asColumn() ||
+			d.has(``, ` AS JSON`) && strings.Contains(d.oracle.Value, "base64:")
+	}},
+	// MySQL declares the bytes of a parameter that it only returns as text, which a driver cannot always decode.
 	{"a binary string as a parameter", func(d sourceDifference) bool {
-		return d.has(`parameter`, `\{v_bytes\}|v_bytes.*\{|\{.*v_bytes`) || d.has(`text parameter|EXECUTE`, bitOperation)
+		return d.has(`blob|EXECUTE`, `^\+\{|^ANY_VALUE`) && d.sameValue() && d.ours.Type == "bytes"
+	}},
+	// Against its manual, MySQL ignores case when it searches text for a binary string.
+	{"LOCATE, INSTR, regular expressions", func(d sourceDifference) bool {
+		return d.has(`parameter`, `^INSTR\(\{.*peers.v_bytes`) && d.asColumn()
 	}},
 }

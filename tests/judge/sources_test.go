@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
@@ -34,6 +35,9 @@ var sources = []source{
 	{"integer parameter", "iny", asParameter(func(v corner.Value) any { return must(strconv.ParseInt(v.Text, 10, 64)) })},
 	{"unsigned parameter", "u", asParameter(func(v corner.Value) any { return must(strconv.ParseUint(v.Text, 10, 64)) })},
 	{"double parameter", "rdin", asParameter(func(v corner.Value) any { return must(strconv.ParseFloat(v.Text, 64)) })},
+	{"decimal parameter", "di", asWireType(textWithType(protocol.MYSQL_TYPE_NEWDECIMAL))},
+	{"temporal parameter", "Dth", asWireType(packedTime)},
+	{"blob parameter", "xsjdt", asWireType(textWithType(protocol.MYSQL_TYPE_BLOB))},
 	{"NULL parameter", "", asParameter(func(corner.Value) any { return nil })},
 	{"parameter of EXECUTE", "dxsi", inExecute},
 	{"routine variable", "", inProcedure(func(v corner.Value) string { return "arguments." + v.Column() })},
@@ -63,18 +67,25 @@ type observer struct {
 	*server
 }
 
-// sourcesSetup has MySQL's default collation in the tables, and another one in the connection, so that each shows where it applies.
+// sourcesSettings give the connection another collation than the tables have, so that each shows where it applies.
+var sourcesSettings = []string{
+	"SET NAMES utf8mb4 COLLATE utf8mb4_unicode_ci", "SET sql_mode = '" + strictMode + "'", "SET time_zone = '+05:30'",
+	"SET timestamp = 1600000000",
+}
+
+func sourcesDatabase() string { return fmt.Sprint("judge_sources_", *seed) }
+
+// sourcesSetup creates the tables, with MySQL's default collation, and the variables.
 func sourcesSetup(database string) []string {
 	var literals, variables []string
 	for _, v := range corner.Arguments {
 		literals, variables = append(literals, v.Literal+" AS "+v.Column()), append(variables, "@"+v.Column()+" = "+v.Literal)
 	}
-	return slices.Concat([]string{
-		"SET NAMES utf8mb4 COLLATE utf8mb4_unicode_ci", "SET sql_mode = '" + strictMode + "'", "SET time_zone = '+05:30'",
+	return slices.Concat(sourcesSettings, []string{
 		"DROP DATABASE IF EXISTS " + database, "CREATE DATABASE " + database + " COLLATE utf8mb4_0900_ai_ci", "USE " + database,
 		"CREATE VIEW literals AS SELECT " + strings.Join(literals, ", "), "SET " + strings.Join(variables, ", "),
 	}, corner.ValuesTable("peers", corner.Peers), corner.ValuesTable("arguments", corner.Arguments),
-		[]string{"CREATE TABLE inserted LIKE arguments", "SET timestamp = 1600000000"})
+		[]string{"CREATE TABLE inserted LIKE arguments"})
 }
 
 func (o *observer) run(statements ...string) {
@@ -113,10 +124,15 @@ func (o *observer) scan(text string, args []any) (out evaluation, _ error) {
 			out.Value = strconv.QuoteToASCII(v.String)
 		}
 	}
-	if out.Collation == "binary" && out.Type != "bytes" {
-		out.Collation, out.Coercibility = "", 0
+	return out.normalized(), rows.Err()
+}
+
+// normalized omits the collation of what is not a string.
+func (e evaluation) normalized() evaluation {
+	if e.Collation == "binary" && e.Type != "bytes" {
+		e.Collation, e.Coercibility = "", 0
 	}
-	return out, rows.Err()
+	return e
 }
 
 // typeClass merges the types that differ only in their sizes.
@@ -163,7 +179,7 @@ func asParameter(argument func(corner.Value) any) func(*observer, []corner.Call)
 	}
 }
 
-// inExecute covers the decimal and binary parameters, which the driver cannot send.
+// inExecute passes the argument in a user variable to EXECUTE.
 func inExecute(o *observer, calls []corner.Call) []evaluation {
 	return each(calls, func(_ int, c corner.Call) evaluation {
 		text := strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace("SELECT " + observed(c.With("?")) + " FROM peers")
@@ -220,9 +236,7 @@ func inTrigger(o *observer, calls []corner.Call) []evaluation {
 			return insert
 		}
 		out := o.query("SELECT @value, @collation, @coercibility")
-		if out.Type = ""; out.Collation == "binary" {
-			out.Collation, out.Coercibility = "", 0
-		}
-		return out
+		out.Type = ""
+		return out.normalized()
 	})
 }
