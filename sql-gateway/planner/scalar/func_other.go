@@ -16,7 +16,7 @@ import (
 func otherFunctions() map[string]fnDef {
 	return map[string]fnDef{
 		"inet_aton": fixed("s", tipb.ScalarFuncSig_InetAton, UintType), "inet_ntoa": textual("i", tipb.ScalarFuncSig_InetNtoa, lenFixed(15)),
-		"inet6_aton": fixed("s", tipb.ScalarFuncSig_Inet6Aton, binaryOf(16)), "inet6_ntoa": {"x", inet6Text},
+		"inet6_aton": fixed("s", tipb.ScalarFuncSig_Inet6Aton, binaryOf(16)), "inet6_ntoa": {"s", inet6Text},
 		"is_ipv4": addressTest(tipb.ScalarFuncSig_IsIPv4), "is_ipv6": addressTest(tipb.ScalarFuncSig_IsIPv6),
 		"is_ipv4_compat": addressTest(tipb.ScalarFuncSig_IsIPv4Compat),
 		"is_ipv4_mapped": addressTest(tipb.ScalarFuncSig_IsIPv4Mapped),
@@ -97,11 +97,9 @@ func (b *Builder) nullIfNull(e, result *Expr) (*Expr, error) {
 }
 
 // inet6Text is INET6_NTOA: an address is bytes, and text is none.
-func inet6Text(b *Builder, name string, a []*Expr) (_ *Expr, err error) {
-	if a[0], err = b.As(a[0], EvalString); err != nil {
-		return nil, err
-	}
+func inet6Text(b *Builder, name string, a []*Expr) (*Expr, error) {
 	if !IsBinaryString(a[0].Type) && !a[0].Hex {
+		var err error
 		if a[0], err = b.nullIfNull(a[0], b.TextConst("")); err != nil { // an invalid address, for the warning
 			return nil, err
 		}

@@ -134,7 +134,7 @@ func (b *Builder) convertAndMake(d fnDef, name string, args []*Expr) (*Expr, err
 		if l == 'u' && i == 0 {
 			args[i] = b.MarkerAsDate(args[i])
 		}
-		if l == 's' && !strings.HasPrefix(name, "json_") && !(i == 0 && countsBytes(name, args[0])) {
+		if l == 's' && !strings.HasPrefix(name, "json_") && !(i == 0 && keepsBytes(name, args[0])) {
 			var err error
 			if args[i], err = b.AsText(args[i]); err != nil {
 				return nil, err

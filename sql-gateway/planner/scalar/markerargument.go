@@ -48,11 +48,12 @@ var positionalFuncs = map[string]bool{
 	"reverse": true, "lpad": true, "rpad": true, "insert_func": true, "ord": true,
 }
 
-// countsBytes reports whether the first argument of a function is a binary parameter that MarkerAsText must not convert. As in
-// MySQL, positions in it count bytes, which in ASCII are also its characters.
-func countsBytes(function string, e *Expr) bool {
-	return positionalFuncs[function] && e.isStringMarker() && IsBinaryString(e.Type) &&
-		e.Is(func(d datum.Datum) bool { return utf8.RuneCount(d.Bytes()) != len(d.Bytes()) })
+// keepsBytes reports whether the first argument of a function is a binary parameter that MarkerAsText must not convert: an
+// address, or a string whose positions count bytes, as in MySQL. In ASCII, the bytes are also the characters.
+func keepsBytes(function string, e *Expr) bool {
+	hasLongCharacters := func(d datum.Datum) bool { return utf8.RuneCount(d.Bytes()) != len(d.Bytes()) }
+	return e.isStringMarker() && IsBinaryString(e.Type) &&
+		(function == "inet6_ntoa" || positionalFuncs[function] && e.Is(hasLongCharacters))
 }
 
 // markerAsBytes makes a text parameter a binary string. Other expressions are unchanged.
