@@ -95,12 +95,17 @@ var knownOfSources = []knownOfSource{
 	// digits. Its NULLIF returns a text as 0 after comparing it with a number.
 	{lostInPlace, func(d sourceDifference) bool {
 		return d.asColumn() && d.has(`parameter`, `peers.v_(year|bit)|peers.v_float [&|^]|[&|^] peers.v_float|^NULLIF\(\{`) ||
-			d.hasBoth(`text parameter`, `^(IF|CASE |COALESCE).*\{`+temporalValue, `peers.v_bit`)
+			d.hasBoth(`text|blob`, `^(IF|CASE |COALESCE).*\{`+temporalValue, `peers.v_bit`)
 	}},
-	// In arithmetic with a date, MySQL converts a number to a date, which drops its fraction.
+	// In arithmetic with a date, MySQL converts a number to a date, which drops its fraction and the digits of a small quotient.
 	{lostInPlace, func(d sourceDifference) bool {
 		return d.hasBoth(`parameter`, `peers.`+temporalValue, ` [-+*/%&|^] |DIV|MOD`) &&
-			(d.asColumn() || d.has(`double`, ``) && d.within(1e-5))
+			(d.asColumn() || d.has(`double`, ``) && d.within(1e-5) ||
+				d.has(``, ` / `) && trimFraction(d.oracle.Value) == `"0"`)
+	}},
+	// In a list that begins with a number, MySQL compares a word as 0, which then equals every other word.
+	{lostInPlace, func(d sourceDifference) bool {
+		return d.asColumn() && d.has(`parameter`, `^\{(v_bytes|`+textValue+`)\} (NOT )?(IN|BETWEEN) \(?peers.`+numericValue)
 	}},
 	// Where it expects a TIME, MySQL drops the date, and reads the text 2020-02-28T10:00:00 as 00:20:20.
 	{lostInPlace, func(d sourceDifference) bool {
@@ -121,7 +126,7 @@ var knownOfSources = []knownOfSource{
 	// it was converted for the comparison.
 	{"types of numeric results", func(d sourceDifference) bool {
 		return d.has(`NULL`, `^(IF\(|CASE )`) && d.within(0) ||
-			d.asColumn() && (d.has(`NEW`, `^(IF\(|CASE |ANY_VALUE).*\{v_float`) ||
+			d.asColumn() && (d.has(`NEW`, `^(IF|CASE |COALESCE|ANY_VALUE).*\{v_float`) ||
 				d.has(`literal|view`, `^NULLIF\(\{.*peers.`+numericValue))
 	}},
 	// MySQL casts a variable of these types by its text, and a column by its number.
@@ -133,11 +138,11 @@ var knownOfSources = []knownOfSource{
 	{"times beside other types", func(d sourceDifference) bool {
 		return d.has(``, comparesValues) && (d.hasBoth(``, `peers.(v_bytes|`+textValue+`)`, `peers.v_time`) ||
 			d.asColumn() && (d.hasBoth(`literal|view|variable`, temporalValue, `v_year|v_time`) ||
-				d.hasBoth(`parameter`, `peers.`+temporalValue, ` IN |BETWEEN`)))
+				d.hasBoth(`parameter|literal|user variable`, `peers.`+temporalValue, ` IN |BETWEEN`)))
 	}},
 	// MySQL reads a date as 00:20:20 in a variable, and drops the day of a TIMESTAMP literal.
 	{"dates where a TIME is expected", func(d sourceDifference) bool {
-		return d.asColumn() && d.has(`literal|user variable`, `^(EXTRACT|ADDTIME|SUBTIME)\(.*\{v_date`)
+		return d.asColumn() && d.has(`literal|user variable`, `^(EXTRACT|ADDTIME|SUBTIME|TIMEDIFF)\(.*\{v_date`)
 	}},
 	// What is not a date or a year gives 0 or NULL in MySQL, depending on its source. A DATE parameter has no year.
 	{"incomplete dates", func(d sourceDifference) bool {
