@@ -71,15 +71,16 @@ func openMySQLMode(t *testing.T) *server {
 func TestSources(t *testing.T) {
 	oracle, ours := openOracle(t), openMySQLMode(t)
 	all := func(int, int) bool { return true }
+	var calls []corner.Call
 	seen := map[corner.Call]bool{}
 	for round := range uint64(*rounds) {
-		calls := slices.DeleteFunc(sourceCalls(*seed*1000+round), func(c corner.Call) bool {
-			repeated := seen[c]
-			seen[c] = true
-			return repeated
-		})
-		compareSources(t, observeSources(t, ours, calls, all), observeSources(t, oracle, calls, all))
+		for _, c := range sourceCalls(*seed*1000 + round) {
+			if !seen[c] {
+				seen[c], calls = true, append(calls, c)
+			}
+		}
 	}
+	compareSources(t, observeSources(t, ours, calls, all), observeSources(t, oracle, calls, all))
 }
 
 const sourcesFile = "testdata/sources.jsonl"
@@ -156,7 +157,7 @@ func compareSources(t *testing.T, ours, oracle []sourceCase) {
 		t.Logf("%6d  %s", counts[name], name)
 	}
 	t.Logf("%d cases compared, %d expressions skipped", compared, len(skipped))
-	require.GreaterOrEqual(t, compared, len(oracle)*3/4)
+	require.Greater(t, compared, len(oracle)*3/4)
 }
 
 // sameValue ignores trailing zeros of fractions: MySQL declares 30 or 6 digits for a parameter or a user variable.
