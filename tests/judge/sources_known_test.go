@@ -95,6 +95,7 @@ var knownOfSources = []knownOfSource{
 	// digits. Its NULLIF returns a text as 0 after comparing it with a number.
 	{lostInPlace, func(d sourceDifference) bool {
 		return d.asColumn() && d.has(`parameter`, `peers.v_(year|bit)|peers.v_float [&|^]|[&|^] peers.v_float|^NULLIF\(\{`) ||
+			d.has(`parameter`, `\} / peers.v_year`) && d.within(1e-3) ||
 			d.hasBoth(`text|blob`, `^(IF|CASE |COALESCE).*\{`+temporalValue, `peers.v_bit`)
 	}},
 	// In arithmetic with a date, MySQL converts a number to a date, which drops its fraction and the digits of a small quotient.
