@@ -92,7 +92,7 @@ func (b *Builder) InPlace(e *Expr, place *tipb.FieldType) (*Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return openScaleIf(EvalOf(place) == EvalDecimal || EvalOf(out.Type) == EvalDecimal, out), nil
+	return openScaleIf(EvalOf(place) == EvalDecimal && IsNumeric(out.Type) || EvalOf(out.Type) == EvalDecimal, out), nil
 }
 
 // InArithmetic is InPlace for an operand of arithmetic whose other operand has the type peer. Beside a time, a parameter is a
