@@ -105,7 +105,7 @@ func TestTimeParams(t *testing.T) {
 		{column.TypeDuration, []byte{1, 4, 0, 0, 0, 4, 59, 58}, "-100:59:58"},
 		{column.TypeDuration, []byte{0, 34, 0, 0, 0, 22, 59, 59, 64, 66, 15, 0}, "838:59:59.000000"},
 		{column.TypeDuration, []byte{0, 0xff, 0xff, 0xff, 0xff, 255, 1, 1}, "838:59:59"},
-		{column.TypeDatetime, date(2024, 2, 29, 23, 30, 1, 0, 0, 0, 0, 0, 0), "2024-03-01 01:30:01.000000"},
+		{column.TypeDatetime, date(2024, 2, 29, 23, 30, 1, 0, 0, 0, 0, 0, 0), "2024-03-01 01:30:01"},
 		{column.TypeDatetime, date(2024, 2, 29, 23, 30, 1, 1, 0, 0, 0, 0x4a, 0x01), "2024-02-29 20:00:01.000001"}, // +05:30
 		{column.TypeDatetime, date(2024, 2, 29, 23, 30, 1), "2024-02-29 23:30:01"},
 	} {

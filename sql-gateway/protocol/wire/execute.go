@@ -190,7 +190,7 @@ func (c *cursor) timeParam(typ byte, loc *time.Location) Param {
 	}
 	if n >= microLength {
 		f[6] = int(binary.LittleEndian.Uint32(b[7:]))
-		ft.Decimal = 6
+		ft.Decimal = fractionDigits(int64(f[6]))
 	}
 	if f[0] > 9999 || f[1] > 12 || f[2] > 31 || f[3] > 23 || f[4] > 59 || f[5] > 59 || f[6] > 999_999 {
 		c.bad = true
@@ -207,6 +207,14 @@ func (c *cursor) timeParam(typ byte, loc *time.Location) Param {
 		return Param{datum.NewLocalTime(value.FromGoTime(t, int(ft.Decimal)), again), ft}
 	}
 	return Param{datum.NewTime(value.MakeTime(f[0], f[1], f[2], f[3], f[4], f[5], f[6])), ft}
+}
+
+// fractionDigits returns the precision of a time parameter. Some drivers always send microseconds, so only their value counts.
+func fractionDigits(micros int64) int32 {
+	if micros == 0 {
+		return 0
+	}
+	return value.MaxFsp
 }
 
 func (c *cursor) durationParam() Param {
@@ -228,7 +236,7 @@ func (c *cursor) durationParam() Param {
 	}
 	if n == 12 {
 		micros = int64(min(binary.LittleEndian.Uint32(b[8:]), 999_999))
-		ft.Decimal = 6
+		ft.Decimal = fractionDigits(micros)
 	}
 	micros += (int64(min(hours, 1000))*3600 + minutes*60 + seconds) * 1e6
 	d := min(value.Duration(micros*1000), value.MaxDuration)
