@@ -254,7 +254,7 @@ var functionNames = map[string]string{
 	"current_date": "curdate", "current_time": "curtime", "current_timestamp": "now", "localtime": "now", "localtimestamp": "now",
 	"substring": "substr", "mid": "substr", "lcase": "lower", "ucase": "upper", "character_length": "char_length",
 	"octet_length": "length", "ceil": "ceiling", "power": "pow", "day": "dayofmonth", "schema": "database", "session_user": "user",
-	"system_user": "user", "sha": "sha1",
+	"system_user": "user", "sha": "sha1", ast.InsertFunc: "insert",
 }
 
 func functionName(n *ast.FuncCallExpr) string {
@@ -272,6 +272,8 @@ func (p *exprPrinter) call(n *ast.FuncCallExpr) {
 		p.text(name, "(", n.Args[0], ",", n.Args[1], ",", n.Args[2], ")")
 	case ast.Position:
 		p.text("locate(", n.Args[0], ",", n.Args[1], ")")
+	case ast.JSONMemberOf:
+		p.text("(", n.Args[0], " member of (", n.Args[1], "))")
 	case ast.Convert:
 		p.text("convert(", n.Args[0], " using ", literalText(n.Args[1]), ")")
 	case ast.CharFunc:

@@ -19,6 +19,7 @@ import (
 
 // extendedQueries are written as PrintQuery prints them.
 var extendedQueries = []string{
+	"SELECT INSERT(`a`, 1, 2, CHAR(13, `b`)),CHAR(`a` USING `latin1`) FROM `t`",
 	"SELECT SUM(`a`) FILTER (WHERE `b` IN (1,2)),MEDIAN(DISTINCT `a`) FROM `t` GROUP BY ALL QUALIFY `a`>1 ORDER BY 1",
 	"SELECT PERCENTILE_CONT(0.5) WITHIN GROUP (ORDER BY `a` DESC) FILTER (WHERE `b`) OVER `w` FROM `t` QUALIFY (`a`) WINDOW `w` AS ()",
 	"SELECT COUNT(DISTINCT `a`, `b`) OVER (),CORR(`a`, `b`) OVER (ORDER BY `a` NULLS LAST) FROM `t` HAVING `b` QUALIFY `a`",

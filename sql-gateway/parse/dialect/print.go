@@ -3,6 +3,7 @@ package dialect
 import (
 	"bytes"
 	"math"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -28,7 +29,7 @@ func PrintQuery(query ast.Node, db string) (string, error) {
 
 // ShowQuery returns the stored query of a view without the internal forms that earlier releases have stored.
 func ShowQuery(text string) string {
-	if !mayHaveInternalForm(text) {
+	if !mayHaveInternalForm(text) && !strings.Contains(text, "_FUNC(") { // see keywordCall
 		return text
 	}
 	if stmt, err := ParseStored(text); err == nil {
@@ -45,6 +46,10 @@ func printable(node ast.Node) ast.Node {
 	case *driver.ValueExpr: // the parser prints either no introducers, or one before every string
 		if n.Type.GetFlag()&mysql.UnderScoreCharsetFlag != 0 {
 			return introducedLiteral{n}
+		}
+	case *ast.FuncCallExpr:
+		if n.Schema.L == "" && (n.FnName.L == ast.InsertFunc || n.FnName.L == ast.CharFunc && len(n.Args) > 1) {
+			return keywordCall{n}
 		}
 	case *ast.FuncCastExpr:
 		if n.Tp.GetType() == mysql.TypeTiDBVectorFloat32 && n.Tp.GetFlen() >= 0 {
@@ -105,6 +110,19 @@ func (v introducedLiteral) Restore(r *format.RestoreCtx) error {
 		return nil
 	}
 	return v.ValueExpr.Restore(r)
+}
+
+// keywordCall prints a call of CHAR or INSERT, to which the parser gives names of its own.
+type keywordCall struct{ *ast.FuncCallExpr }
+
+// Restore implements ast.Node. The last argument of CHAR is its character set, or NULL.
+func (c keywordCall) Restore(r *format.RestoreCtx) error {
+	if c.FnName.L == ast.InsertFunc {
+		return restore(r, "INSERT(", c.Args, ")")
+	}
+	last := len(c.Args) - 1
+	set := literalText(c.Args[last])
+	return restore(r, "CHAR(", c.Args[:last], verbatim(when(set != "", " USING "+sqlquote.Identifier(set))), ")")
 }
 
 // vectorCast prints a cast to VECTOR(n), which the parser prints without n.

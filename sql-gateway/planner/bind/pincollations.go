@@ -2,6 +2,7 @@ package bind
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
@@ -146,7 +147,8 @@ func restate(t *schema.Table, text, collation string, session func(string) strin
 	if toStored {
 		from, to = to, from
 	}
-	if !pin(node, from, to) {
+	hasParserName := strings.Contains(text, ast.InsertFunc+"(") || strings.Contains(text, ast.JSONMemberOf+"(") // from 0.6.0
+	if !pin(node, from, to) && !hasParserName {
 		return text, nil
 	}
 	return schema.ExprText(node)
