@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// confirmKeyLocks returns ErrRolledBack if a transaction that commits without a prewrite has lost locks on keys. A reader that finds
-// it dead removes the primary lock first. A leader that fails loses all those in its memory, so a transaction that has relied on
-// its locks also checks the first and the last one in each region.
+// confirmKeyLocks returns ErrRolledBack if a transaction that commits without a prewrite has lost locks on keys. A reader that
+// finds it dead removes the primary lock first. A leader that fails loses all those in its memory, so a transaction that has relied
+// on its locks also checks the first and the last one in each region.
 func (t *Txn) confirmKeyLocks(ctx context.Context) error {
 	bo := t.c.newBackoff(t.c.opts.WriteBudget)
 	confirm := func(ctx context.Context, _ *Backoff, b batch) error {

@@ -18,7 +18,9 @@ type forgetfulStore struct {
 
 func (s *forgetfulStore) Dial(context.Context, string) (Store, error) { return s, nil }
 
-func (s *forgetfulStore) KvTxnHeartBeat(_ context.Context, req *kvrpcpb.TxnHeartBeatRequest) (*kvrpcpb.TxnHeartBeatResponse, error) {
+func (s *forgetfulStore) KvTxnHeartBeat(
+	_ context.Context, req *kvrpcpb.TxnHeartBeatRequest,
+) (*kvrpcpb.TxnHeartBeatResponse, error) {
 	if bytes.Equal(req.PrimaryLock, s.lost) {
 		return &kvrpcpb.TxnHeartBeatResponse{Error: &kvrpcpb.KeyError{TxnNotFound: &kvrpcpb.TxnNotFound{}}}, nil
 	}

@@ -249,7 +249,7 @@ func (c *command) rollbackLock(key []byte, l *mvcc.Lock, protected bool) (commit
 	if err != nil {
 		return 0, err
 	}
-	if l.ForUpdateTS != 0 { // nobody has acted on the prewrite of an optimistic transaction
+	if l.ForUpdateTS != 0 { // no client has acted on the prewrite of an optimistic transaction
 		if err := c.noteReleased(key, l); err != nil {
 			return 0, err
 		}

@@ -12,7 +12,7 @@ import (
 //
 //	wait for the present holders, and admit others -> close the region to new holders -> wait for the rest
 //
-// The first step delays nobody, and finds out whether a long transaction is in the way. The second is about as long as the first. A
+// The first step delays no request, and finds out whether a long transaction is in the way. The second is about as long. A
 // request that meets a closed region fails as stale, and its client sends it again. Nothing here is needed for safety.
 
 const (

@@ -38,7 +38,7 @@ func TestDrainOfOverlappingTransactions(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
 		require.True(w, w.admits(10))
 		done := w.drain()
-		require.True(w, w.admits(20), "the first step delays nobody")
+		require.True(w, w.admits(20), "the first step delays no request")
 		time.Sleep(100 * time.Millisecond)
 		w.tellRanges(storage.OpReleaseRanges, 10)
 		time.Sleep(50 * time.Millisecond)
