@@ -15,6 +15,12 @@ func (e *execution) begin() error {
 	if err := e.confirmEnclosing(); err != nil {
 		return err
 	}
+	if e.effect >= effect.DefinesSchema && !txn.Inner() && txn.Underway() && effect.CommitsImplicitly(e.node) {
+		txn.RecordAction(transaction.NextStatement)
+		if err := txn.Commit(e.ctx); err != nil {
+			return err
+		}
+	}
 	e.reads.Access, e.rerunnable = txn.NewAccess(e.reads.Intent), e.isRerunnable()
 	if !txn.Inner() || e.effect != effect.WritesRows && !isQuery(e.node) {
 		txn.RecordAction(transaction.NextStatement)

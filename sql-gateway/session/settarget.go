@@ -72,8 +72,10 @@ func (t setTarget) Apply(name, val string) error {
 			if s.conn.InManagedTransaction() {
 				return sqlerr.NotSupported("SET autocommit = 1 in a Flight SQL transaction")
 			}
-			if err := s.txn.Commit(e.ctx); err != nil {
-				return err
+			if !s.vars.On(name) || !s.txn.Underway() { // switching it off continues a transaction that BEGIN has started
+				if err := s.txn.Commit(e.ctx); err != nil {
+					return err
+				}
 			}
 		}
 	case "sql_log_bin":

@@ -239,3 +239,15 @@ func testMemoryTableTakesNoSnapshot(t *testing.T, at *site) {
 	}
 	do(t, reader, "DROP TEMPORARY TABLE m")
 }
+
+// testLevelOfNestedBegin shows that a BEGIN within a transaction keeps the level of SET TRANSACTION, and a COMMIT ends it.
+func testLevelOfNestedBegin(t *testing.T, at *site) {
+	at.resetDatabase(t)
+	reader, rival := at.connect(t, 0), at.connect(t, 1)
+	do(t, reader, "CREATE TABLE t (id INT PRIMARY KEY)", "INSERT INTO t VALUES (1)", "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE")
+	for _, free := range []string{"0", "1"} {
+		do(t, reader, "BEGIN", "BEGIN", "SELECT * FROM t")
+		assert.Equal(t, free, ask(t, rival, "SELECT COUNT(*) FROM (SELECT id FROM t FOR UPDATE SKIP LOCKED) free"))
+		do(t, reader, "COMMIT")
+	}
+}

@@ -28,7 +28,7 @@ type statementContext struct {
 	rewrite func(text string) (_ string, arguments []string)
 	// executed passes the arguments through EXECUTE. In a procedure they are its parameters, and NULL if null is set.
 	executed, null bool
-	// before and after run in the session. The outcome of after is compared.
+	// before, which may be several statements, and after run in the session. The outcome of after is compared.
 	before, after string
 }
 
@@ -50,7 +50,12 @@ var statementContexts = []statementContext{
 		after: "SELECT COUNT(*) FROM t"},
 	{name: "next read only", only: `^(SELECT|DO|SET @|SHOW|DESC|EXPLAIN|USE|GET|CALL|PREPARE|INSERT|CREATE TEMP)`,
 		before: "SET TRANSACTION READ ONLY", after: "DELETE FROM mode.u WHERE id = 3"},
+	{name: "after BEGIN", before: "BEGIN; " + openTransaction, after: "ROLLBACK TO outermost"},
+	{name: "without autocommit", before: "SET autocommit = 0; " + openTransaction, after: "ROLLBACK TO outermost"},
 }
+
+// openTransaction leaves a row that is stored if a statement commits, and a savepoint that is gone if it ends the transaction.
+const openTransaction = "INSERT INTO mode.u VALUES (9, 900); SAVEPOINT outermost"
 
 func parameterName(i int) string { return fmt.Sprint("p", i) }
 
@@ -207,7 +212,7 @@ func (in statementContext) observe(s *site, e modeEntry) (outcome string) {
 			outcomes = append(outcomes, c.try(text))
 		}
 		if in.before != "" {
-			c.must(in.before)
+			c.must(strings.Split(in.before, "; ")...)
 		}
 		run := c.try
 		if in.prepared {
@@ -234,12 +239,15 @@ func (in statementContext) observe(s *site, e modeEntry) (outcome string) {
 // knownInContext are the differences that remain.
 var knownInContext = []knownOutcome{
 	{`@locked$`, `^error (1099|1100|1192)`, `^ok`, "the holder of table locks may run DDL and administrative statements"},
+	{`^DROP TABLE absent @locked$`, `^error 1100`, `^error 1051`, "of two reasons to refuse DROP TABLE, the other is reported"},
+	{`^(ALTER INSTANCE|RESTART).* @(after BEGIN|without autocommit)$`, `^error 1227`, `^error 1227; ok$`,
+		"a statement that lacks a privilege does not commit"},
 	{`FOR UPDATE @locked$`, `^error 1099`, `^\[`, "FOR UPDATE needs no WRITE lock"},
 	{`(FOR UPDATE|^EXPLAIN UPDATE|READ WRITE|^LOCK TABLES t WRITE|^ANALYZE|^OPTIMIZE).* @.*read_only`, `^error 1290`, ``,
 		"read_only refuses only statements that change rows, definitions or accounts"},
 	{`^START TRANSACTION READ ONLY @.*temporary`, `error 1792`, `^ok; ok`,
 		"a joined UPDATE writes only the tables that it assigns to"},
-	{`^(ALTER|DROP) PROCEDURE|^CHECK TABLE`, `^error (1357|1314)$`, `^(ok|\[)`, "procedures may contain more statements"},
+	{`^(ALTER|DROP) (PROCEDURE|FUNCTION)|^CHECK TABLE`, `^error (1357|1314)$`, `^(ok|\[)`, "procedures may contain more statements"},
 	{`(FOR UPDATE|^EXPLAIN UPDATE.*|^PREPARE.*) @next read only`, `^error 1792`, ``,
 		"READ ONLY refuses only statements that change rows or definitions"},
 	{`^(SHOW TABLES|SHOW CREATE|GET DIAGNOSTICS).*@next read only`, ``, ``,

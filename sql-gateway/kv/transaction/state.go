@@ -90,7 +90,9 @@ type txnOptions struct {
 	// mode is the mode that BEGIN specified, or ModeDefault.
 	mode      Mode
 	isolation string
-	readOnly  bool
+	// ownIsolation is set if SET TRANSACTION has given the level.
+	ownIsolation bool
+	readOnly     bool
 }
 
 // NewState returns the state for a new session. conn is its connection ID.
@@ -149,7 +151,7 @@ func (s *State) open(ctx context.Context, single Mode, mayDefer bool) (*Transact
 	if !s.MultiStatement() {
 		return s.start(ctx, single, s.nextIsolation(), mayDefer && single == Optimistic)
 	}
-	s.isolation = s.nextIsolation()
+	s.isolation, s.ownIsolation = s.nextIsolation(), s.ownIsolation || s.next.Isolation != ""
 	if next := s.consumeNext(); next.ReadTS != 0 {
 		return s.OpenAt(ctx, next.ReadTS)
 	}
@@ -245,11 +247,15 @@ func (s *State) Renew(ctx context.Context, mode Mode) (*Transaction, error) {
 // Begin implements BEGIN. It commits the open transaction, and the next statement opens the new one. access is "ON" for READ ONLY,
 // "OFF" for READ WRITE, and empty if the statement specifies neither.
 func (s *State) Begin(ctx context.Context, mode Mode, access string) error {
+	ended := s.txnOptions
 	if err := s.Commit(ctx); err != nil {
 		return err
 	}
+	if ended.ownIsolation { // as in MySQL, where code that nests BEGIN keeps its level
+		s.next.Isolation = ended.isolation
+	}
 	s.resolveAccessMode(access)
-	s.begun, s.mode, s.isolation = true, mode, s.nextIsolation()
+	s.begun, s.mode, s.isolation, s.ownIsolation = true, mode, s.nextIsolation(), s.next.Isolation != ""
 	s.EndNext()
 	return nil
 }

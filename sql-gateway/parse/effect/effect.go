@@ -120,6 +120,17 @@ func EndsTransaction(node ast.StmtNode) bool {
 	return Of(node) == DefinesSchema || ChangesAccounts(node)
 }
 
+// CommitsImplicitly reports whether a statement commits the open transaction before it runs, even if it then fails or has no effect.
+func CommitsImplicitly(node ast.StmtNode) bool {
+	switch node.(type) {
+	case *dialect.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt:
+		return false
+	case *ast.FlushStmt, *dialect.FlushListStmt:
+		return true
+	}
+	return EndsTransaction(node)
+}
+
 // UsesNoTransaction reports whether n does not count as a transaction, so that the characteristics set by SET TRANSACTION carry
 // over to the next statement.
 func UsesNoTransaction(n ast.Node) bool {
