@@ -21,8 +21,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/importinto"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/exec/load"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -121,7 +123,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	s.initMemory(&e.memory)
 	e.warnings.Limit, e.firstUserLock = maxWarnings, s.userLocks.Mark()
 	e.expr = expr.Context{
-		Flags:   exprFlags(st.node, s.parser.mode) | dag.FlagMySQLErrors,
+		Flags:   exprFlags(st.node, s.parser.mode, st.imports == nil && s.vars.Compatibility() == compat.MySQL) | dag.FlagMySQLErrors,
 		SQLMode: planner.ExprMode(s.parser.mode), Location: s.location,
 		DivPrecisionIncrement: int(s.vars.At(sysvar.DivPrecisionIncrement).Int),
 		MaxAllowedPacket:      uint64(s.vars.At(sysvar.MaxAllowedPacket).Int),
@@ -269,7 +271,8 @@ func (e *execution) planInputs() *planInputs {
 
 // exprFlags returns the flags that decide how expressions handle truncation, overflow and division by zero. Queries and LOAD DATA
 // warn. Other DML fails in strict mode unless it has IGNORE.
-func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode) uint64 {
+// Unless strictLoads is set, the expressions of LOAD DATA only warn.
+func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode, strictLoads bool) uint64 {
 	var flags uint64
 	ignore := false
 	switch n := stmt.(type) {
@@ -282,8 +285,7 @@ func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode) uint64 {
 	case *ast.DeleteStmt:
 		flags, ignore = dag.FlagInUpdateOrDelete, n.IgnoreErr
 	case *ast.LoadDataStmt:
-		return dag.FlagInLoadData | dag.FlagInInsert |
-			dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
+		flags, ignore = dag.FlagInLoadData|dag.FlagInInsert, !strictLoads || load.Ignores(n)
 	default:
 		return dag.FlagInSelect | dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
 	}

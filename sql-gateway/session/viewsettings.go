@@ -40,7 +40,8 @@ func (e *execution) DefinitionSetting(name string) string {
 func applyViewSettings(x *expr.Context, view *schema.Table) {
 	settings := view.View.Materialized
 	_, mode, _ := sysvar.ParseSQLMode(settings.Get("sql_mode"))
-	x.Flags = x.Flags&^(dag.FlagInInsert|dag.FlagInUpdateOrDelete|dag.FlagInLoadData) | exprFlags(nil, mode) | dag.FlagMySQLErrors
+	x.Flags &^= dag.FlagInInsert | dag.FlagInUpdateOrDelete | dag.FlagInLoadData
+	x.Flags |= exprFlags(nil, mode, false) | dag.FlagMySQLErrors
 	x.SQLMode, x.Location = planner.ExprMode(mode), sysvar.ZoneOrSystem(settings.Get("time_zone"))
 	x.DivPrecisionIncrement, _ = strconv.Atoi(settings.Get("div_precision_increment"))
 	x.MaxAllowedPacket, _ = strconv.ParseUint(settings.Get("max_allowed_packet"), 10, 64)

@@ -109,7 +109,7 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	if err != nil {
 		return nil, err
 	}
-	lenient := loadHandling(stmt) == ast.OnDuplicateKeyHandlingIgnore ||
+	lenient := Ignores(stmt) ||
 		stmt.FileLocRef == ast.FileLocClient && scalar.ModeOf(env.Plan.Vars) != compat.MySQL // LOCAL ... REPLACE
 	if lenient {
 		env.Relax()
@@ -139,6 +139,11 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.R
 	l.text.mustBeValid = scalar.ModeOf(env.Plan.Vars) == compat.MySQL
 	l.scan, l.assign.input = newLoadScanner(l.text, format), &l.text
 	return l, nil
+}
+
+// Ignores reports whether a load turns errors into warnings, as it does with IGNORE, and with LOCAL but without REPLACE.
+func Ignores(stmt *ast.LoadDataStmt) bool {
+	return loadHandling(stmt) == ast.OnDuplicateKeyHandlingIgnore
 }
 
 func loadHandling(stmt *ast.LoadDataStmt) ast.OnDuplicateKeyHandlingType {

@@ -142,7 +142,12 @@ func (b *Builder) convertMarker(e *Expr, place *tipb.FieldType) (*Expr, error) {
 		read = spelledIn(class)
 	default:
 		unsigned := IsUnsigned(place)
-		read = func(_ *Builder, e *Expr) *Expr { return spelledNumber(e.val.Bytes(), class, unsigned) }
+		read = func(b *Builder, e *Expr) *Expr {
+			if b.Strict() && len(bytes.TrimSpace(e.val.Bytes())) == 0 { // a query takes it for 0
+				return nil
+			}
+			return spelledNumber(e.val.Bytes(), class, unsigned)
+		}
 	}
 	if out := b.computed(e, read); out != nil {
 		return out, nil
