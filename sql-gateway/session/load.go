@@ -30,15 +30,18 @@ func (c *change) runLoad(stmt *ast.LoadDataStmt) (*dml.Result, error) {
 	return c.load(stmt)
 }
 
-// loadsFromTables reports whether the statement is a LOAD DATA whose triggers or SET clause may use tables that it has to lock. It
-// then needs one pessimistic transaction, also in autocommit mode.
+// loadsFromTables reports whether the statement is a LOAD DATA whose triggers, SET clause or removal of parent rows may use
+// tables that it has to lock. It then needs one pessimistic transaction, also in autocommit mode.
 func (e *execution) loadsFromTables() bool {
 	stmt, ok := e.node.(*ast.LoadDataStmt)
 	if !ok || e.importing != nil || !e.s.txn.UsesRangeLocks() {
 		return false
 	}
-	if target, err := bind.LoadTarget(e.planContext(), stmt); err == nil && len(target.Table.Triggers) > 0 { // change reports an error
-		return true
+	if target, err := bind.LoadTarget(e.planContext(), stmt); err == nil { // change reports an error
+		replaces := stmt.OnDuplicate == ast.OnDuplicateKeyHandlingReplace
+		if t := target.Table; len(t.Triggers) > 0 || replaces && len(t.ReferencedBy) > 0 {
+			return true
+		}
 	}
 	return e.setUsesTables(stmt)
 }

@@ -146,6 +146,7 @@ const (
 func (t *Txn) Commit(ctx context.Context) error {
 	defer waits.Enter(ctx, waits.Commit).Leave()
 	defer t.countMemory(0)
+	defer t.releaseAbandoned()
 	t.ranges.stopFlush()
 	defer t.ranges.release()
 	if s := t.buf.spill; s != nil {

@@ -325,6 +325,7 @@ func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 		})
 		switch {
 		case err != nil:
+			l.t.abandoned.add(b.keys)
 			return unavailable(b.keys[0], err)
 		case !done:
 			return l.all(ctx, bo, b.keys)

@@ -47,6 +47,8 @@ type Txn struct {
 	ended             bool         // Commit or Rollback was called; the former may be going on in the background
 
 	intactTo int // see IntactWrites
+
+	abandoned abandonedLocks
 }
 
 // StartTS identifies the transaction.
@@ -402,6 +404,7 @@ func (t *Txn) Rollback() {
 		return
 	}
 	t.ended = true
+	defer t.releaseAbandoned()
 	t.countMemory(0)
 	t.ranges.release()
 	if s := t.buf.spill; s != nil {

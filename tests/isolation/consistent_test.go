@@ -3,8 +3,11 @@ package isolation
 import (
 	"database/sql"
 	"fmt"
+	"io"
+	"strings"
 	"testing"
 
+	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -250,4 +253,19 @@ func testLevelOfNestedBegin(t *testing.T, at *site) {
 		assert.Equal(t, free, ask(t, rival, "SELECT COUNT(*) FROM (SELECT id FROM t FOR UPDATE SKIP LOCKED) free"))
 		do(t, reader, "COMMIT")
 	}
+}
+
+// testLoadReplacesParent shows that an autocommit load which has waited for a new child row applies the foreign key's action to it.
+func testLoadReplacesParent(t *testing.T, at *site) {
+	at.resetDatabase(t)
+	s := &sessions{site: at, watch: map[string]*sql.Conn{}, conns: map[string]*sql.Conn{}, started: map[string]chan string{}}
+	rival, loader := s.conn(t, "rival"), s.conn(t, "loader")
+	mysql.RegisterReaderHandler("parent", func() io.Reader { return strings.NewReader("1\t1\n") })
+	do(t, rival, "CREATE TABLE parent (id INT PRIMARY KEY, v INT)", "INSERT INTO parent VALUES (1, 0)",
+		"CREATE TABLE child (id INT PRIMARY KEY, parent INT, FOREIGN KEY (parent) REFERENCES parent (id) ON DELETE CASCADE)",
+		"BEGIN", "INSERT INTO child VALUES (1, 1)")
+	require.Equal(t, "waits", s.start(t, "loader", loader, "LOAD DATA LOCAL INFILE 'Reader::parent' REPLACE INTO TABLE parent"))
+	do(t, rival, "COMMIT")
+	assert.NotContains(t, <-s.started["loader"], "ERROR")
+	assert.Equal(t, "0", ask(t, rival, "SELECT COUNT(*) FROM child"))
 }

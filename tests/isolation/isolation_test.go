@@ -72,6 +72,7 @@ func (s *site) runRangeLockGroups(t *testing.T) {
 	t.Run("semi-consistent updates", func(t *testing.T) { testSemiConsistentUpdates(t, s) })
 	t.Run("reused unique value", func(t *testing.T) { testReusedUniqueValue(t, s) })
 	t.Run("nested BEGIN", func(t *testing.T) { testLevelOfNestedBegin(t, s) })
+	t.Run("load of parents", func(t *testing.T) { testLoadReplacesParent(t, s) })
 	t.Run("memory table", func(t *testing.T) { testMemoryTableTakesNoSnapshot(t, s) })
 	t.Run("views", func(t *testing.T) { testLocksThroughViews(t, s) })
 	t.Run("retries", func(t *testing.T) { testEffectsOfRetries(t, s) })
