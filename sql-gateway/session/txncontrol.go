@@ -28,7 +28,7 @@ func (e txnControl) run() error {
 		return err
 	case *ast.RollbackStmt:
 		if stmt.SavepointName != "" {
-			return txn.RollbackToSavepoint(stmt.SavepointName)
+			return txn.RollbackToSavepoint(e.ctx, stmt.SavepointName)
 		}
 		if err := txn.Confirm(e.ctx); err != nil {
 			e.s.warn("Warning", mysql.ErrUnknown, err.Error())
@@ -43,11 +43,7 @@ func (e txnControl) run() error {
 			return nil
 		}
 		txn.ReadOnly() // resolves the access mode, in case this statement starts the transaction
-		_, err := txn.Open(e.ctx, e.reads.Mode)
-		if err == nil {
-			txn.SetSavepoint(stmt.Name)
-		}
-		return err
+		return txn.SetSavepoint(e.ctx, e.reads.Mode, stmt.Name)
 	case *ast.ReleaseSavepointStmt:
 		return txn.ReleaseSavepoint(stmt.Name)
 	default:

@@ -269,3 +269,23 @@ func testLoadReplacesParent(t *testing.T, at *site) {
 	assert.NotContains(t, <-s.started["loader"], "ERROR")
 	assert.Equal(t, "0", ask(t, rival, "SELECT COUNT(*) FROM child"))
 }
+
+// testSavepointBeforeFirstRead shows that a rollback to such a savepoint gives up the snapshot and the locks, but goes on.
+func testSavepointBeforeFirstRead(t *testing.T, at *site) {
+	at.resetDatabase(t)
+	reader, rival := at.connect(t, 0), at.connect(t, 1)
+	do(t, rival, "CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 0)")
+	for i, begin := range []string{"BEGIN", "SET autocommit = 0"} {
+		do(t, reader, begin, "SAVEPOINT first", "SAVEPOINT second")
+		_, err := reader.ExecContext(t.Context(), "SELECT * FROM absent")
+		require.Error(t, err)
+		do(t, reader, "SELECT * FROM t", "UPDATE t SET v = -1", "ROLLBACK TO second")
+		do(t, rival, "SELECT * FROM t FOR UPDATE NOWAIT", "UPDATE t SET v = v + 1")
+		assert.Equal(t, fmt.Sprint(i+1), ask(t, reader, "SELECT v FROM t"), begin)
+		do(t, reader, "DELETE FROM t", "ROLLBACK TO first", "ROLLBACK TO first", "DELETE FROM t", "ROLLBACK")
+		assert.Equal(t, fmt.Sprint(i+1), ask(t, rival, "SELECT v FROM t"), begin)
+	}
+	do(t, reader, "SAVEPOINT first", "SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE", "SELECT * FROM t")
+	assert.Equal(t, "0", ask(t, rival, "SELECT COUNT(*) FROM (SELECT id FROM t FOR UPDATE SKIP LOCKED) free"))
+	do(t, reader, "COMMIT", "SET autocommit = 1")
+}

@@ -73,6 +73,7 @@ func (s *site) runRangeLockGroups(t *testing.T) {
 	t.Run("reused unique value", func(t *testing.T) { testReusedUniqueValue(t, s) })
 	t.Run("nested BEGIN", func(t *testing.T) { testLevelOfNestedBegin(t, s) })
 	t.Run("load of parents", func(t *testing.T) { testLoadReplacesParent(t, s) })
+	t.Run("early savepoint", func(t *testing.T) { testSavepointBeforeFirstRead(t, s) })
 	t.Run("memory table", func(t *testing.T) { testMemoryTableTakesNoSnapshot(t, s) })
 	t.Run("views", func(t *testing.T) { testLocksThroughViews(t, s) })
 	t.Run("retries", func(t *testing.T) { testEffectsOfRetries(t, s) })

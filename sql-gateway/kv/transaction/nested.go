@@ -67,9 +67,7 @@ func (s *State) Enter(first *Mark, query bool) (leave func()) {
 }
 
 func (s *State) leave() {
-	if t := s.txn; t != nil {
-		t.savepoints = slices.DeleteFunc(t.savepoints, func(p savepoint) bool { return p.level == s.inner })
-	}
+	s.savepoints = slices.DeleteFunc(s.savepoints, func(p savepoint) bool { return p.level == s.inner })
 	s.inner--
 }
 

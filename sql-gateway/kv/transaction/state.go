@@ -75,7 +75,8 @@ type State struct {
 	// begun is true after BEGIN. txn may still be nil, because the next statement opens it.
 	begun bool
 	// inner is the number of triggers and functions that enclose the running statement.
-	inner int
+	inner      int
+	savepoints []savepoint
 	txnOptions
 	last     txnOptions // options of the previous transaction, for COMMIT AND CHAIN
 	next     Characteristics
@@ -128,7 +129,9 @@ func (s *State) MultiStatement() bool { return s.inner > 0 || !s.autocommits() }
 func (s *State) autocommits() bool { return !s.begun && s.vars.At(sysvar.Autocommit).On }
 
 // Underway reports whether a multi-statement transaction is in progress.
-func (s *State) Underway() bool { return s.begun || s.txn != nil && s.MultiStatement() }
+func (s *State) Underway() bool {
+	return s.begun || (s.txn != nil || len(s.savepoints) > 0) && s.MultiStatement()
+}
 
 // Uncommitted reports whether the open transaction was begun explicitly or has writes.
 func (s *State) Uncommitted() bool { return s.begun || s.txn != nil && s.txn.Len() > 0 }
@@ -373,7 +376,7 @@ func (s *State) close() *Transaction {
 	if s.Underway() {
 		s.last = s.txnOptions
 	}
-	s.txn, s.begun, s.txnOptions = nil, false, txnOptions{}
+	s.txn, s.begun, s.txnOptions, s.savepoints = nil, false, txnOptions{}, nil
 	return txn
 }
 

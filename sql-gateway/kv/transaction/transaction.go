@@ -48,7 +48,6 @@ type Transaction struct {
 	overtaken     overtakenRows
 	provisional   provisionalReads
 	since         time.Time
-	savepoints    []savepoint
 	// declaredTo is a savepoint before which all writes are locked or declared; see exposeWrites.
 	declaredTo int
 	searching  *Statement // the innermost running statement with a Search, or nil
