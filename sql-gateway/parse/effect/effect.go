@@ -120,7 +120,7 @@ func EndsTransaction(node ast.StmtNode) bool {
 	return Of(node) == DefinesSchema || ChangesAccounts(node)
 }
 
-// CommitsImplicitly reports whether a statement commits the open transaction before it runs, even if it then fails or has no effect.
+// CommitsImplicitly reports whether a statement commits the open transaction before it runs, even if it then fails.
 func CommitsImplicitly(node ast.StmtNode) bool {
 	switch node.(type) {
 	case *dialect.BeginStmt, *ast.CommitStmt, *ast.RollbackStmt:

@@ -75,14 +75,16 @@ SELECT n FROM t WHERE id = 1;
 ----
 1
 
-# Undone to a savepoint, and locked still.
+# Undone to a savepoint after the first read, and locked still.
 sql a ours
 BEGIN;
+SELECT n FROM t WHERE id = 1;
 SAVEPOINT s;
 UPDATE t SET n = 5 WHERE id = 1;
 ROLLBACK TO s;
 ----
 OK, 0 rows affected
+1
 OK, 0 rows affected
 OK, 1 rows affected
 OK, 0 rows affected
