@@ -76,6 +76,17 @@ func deferrableTransfer(desc string, p *metapb.Peer) *operator {
 	return op
 }
 
+// deferrableLife is how long a transfer that the store puts off keeps other operators, such as an eviction, from its region.
+const deferrableLife = 5 * time.Second
+
+// life returns how long the operator stays active without an effect.
+func (o *operator) life(timeout time.Duration) time.Duration {
+	if t := o.command.GetTransferLeader(); t != nil && storage.IsDeferrable(t) {
+		return min(timeout, deferrableLife)
+	}
+	return timeout
+}
+
 // deferLeaving makes op, which moves the leader of r off a replica that is to be removed, deferrable unless that store is being
 // removed or is nearly full, or a client waits for the move. op may be nil.
 func (p planner) deferLeaving(r *cluster.Region, op *operator) *operator {
