@@ -85,7 +85,7 @@ func (m *Manager) mergeJobs(spaces map[KeySpace]*spaceState) (jobs []job) {
 			continue
 		}
 		end := g.End
-		if i+1 < len(segments) && (!due || rank == rankOptionalMerge) && p.joins(g, &segments[i+1]) {
+		if i+1 < len(segments) && (!due || rank == rankOptionalMerge) && p.joins(space, g, &segments[i+1]) {
 			i++
 			rank, share, due, end = rankOptionalMerge, shareSpare, true, segments[i].End
 		}
@@ -126,14 +126,16 @@ func (p *mergePolicy) isQuiet(g *columnar.SegmentInfo) bool {
 	return p.now.Sub(a.since) >= quietTime
 }
 
-// joins reports whether two segments should become one.
-func (p *mergePolicy) joins(a, b *columnar.SegmentInfo) bool {
+// joins reports whether a segment of a key space and the next segment should become one. They must be in one part, or the job would
+// change nothing and stay due. An index ends where the next one begins, and both may have the same columns.
+func (p *mergePolicy) joins(space KeySpace, a, b *columnar.SegmentInfo) bool {
 	small := a.Rows+b.Rows <= p.m.store.SegmentRows()/2 && a.Bytes+b.Bytes <= joinedBytesMax || a.Rows == 0 || b.Rows == 0
 	if !small || !p.optional || !b.Attached || !bytes.Equal(a.End, b.Start) || a.DeltaLocks+b.DeltaLocks > 0 ||
 		len(a.Columns) != len(b.Columns) || len(missing(a.Columns, b.Columns)) > 0 {
 		return false
 	}
-	return len(p.m.opts.Regions(mvcc.EncodeKey(a.Start), mvcc.EncodeKey(b.End))) == 1
+	next, _ := SpaceAt(b.Start)
+	return next == space && len(p.m.opts.Regions(mvcc.EncodeKey(a.Start), mvcc.EncodeKey(b.End))) == 1
 }
 
 // partAt returns the part in which a segment starts. ok is false if the region is not on this store.

@@ -76,3 +76,15 @@ func TestMergeRules(t *testing.T) {
 		require.Equal(t, c.want, got, name)
 	}
 }
+
+func TestSegmentsOfTwoIndexesAreNotJoined(t *testing.T) {
+	oneRegion := Options{Regions: func(_, _ []byte) []Region { return make([]Region, 1) }}
+	p := mergePolicy{m: &Manager{store: new(columnar.Store), opts: oneRegion}, optional: true}
+	segment := func(start, end []byte) *columnar.SegmentInfo { return &columnar.SegmentInfo{Start: start, End: end, Attached: true} }
+	space := KeySpace{table: 1, index: 1}
+	first, second := space.bounds(), KeySpace{table: 1, index: 2}.bounds()
+	middle := append(space.bounds().Start, 1)
+	require.Equal(t, first.End, second.Start)
+	require.True(t, p.joins(space, segment(first.Start, middle), segment(middle, first.End)))
+	require.False(t, p.joins(space, segment(first.Start, first.End), segment(second.Start, second.End)))
+}
