@@ -100,6 +100,11 @@ var statementRules = []struct {
 			return slices.ContainsFunc(d.assigned, (*column).isNullableWithDefault) &&
 				slices.ContainsFunc(g.tablesOf(d.targets), (*relation).hasAutomaticColumn)
 		}},
+	{&rule{"locking read of a materialized view",
+		"It locks the latest rows behind the view. The reference has a plain view instead, whose groups are those of the snapshot."},
+		func(g *generator, d *draft, u usage) bool {
+			return g.schedule[g.session].rangeLocks && d.locking && u.materialized.overlaps(g.schedule[g.session].outdated)
+		}},
 	{&rule{"instant through a view",
 		"MySQL passes a view's TIMESTAMP to UNIX_TIMESTAMP as local time, and so returns the first of two equal times."},
 		func(g *generator, d *draft, u usage) bool {

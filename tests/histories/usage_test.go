@@ -13,6 +13,8 @@ type usage struct {
 	called   tableSet // those that its routines use
 	written  tableSet // those that its routines write
 	usesView bool
+	// materialized has those of named that are read through materialized views.
+	materialized tableSet
 }
 
 func (s *schema) usageOf(text string) (u usage) {
@@ -24,7 +26,11 @@ func (s *schema) usageOf(text string) (u usage) {
 		}
 		for _, v := range s.views {
 			if v.name == name {
-				u.named, u.usesView = u.named|s.usageOf(v.query).named, true
+				inner := s.usageOf(v.query)
+				if v.materialized {
+					inner.materialized = inner.named
+				}
+				u.named, u.materialized, u.usesView = u.named|inner.named, u.materialized|inner.materialized, true
 			}
 		}
 		for _, r := range s.routines {
