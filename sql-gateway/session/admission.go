@@ -61,11 +61,8 @@ func (e *execution) retryWithMemory(err error) (bool, error) {
 	}
 	refusal := admission.Refusal{Peak: e.env.Memory.Peak(), StoreBusy: executor.IsStoreBusy(err), HoldsLocks: e.s.txn.Underway()}
 	again, waitErr := e.admission.ticket.Retry(e.ctx, refusal, e.s.process.SetWaitingForMemory)
-	switch {
-	case waitErr != nil:
+	if waitErr != nil {
 		return false, waitErr
-	case again:
-		e.resetForRetry()
 	}
 	return again, err
 }

@@ -24,7 +24,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/load"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/sql-gateway/kv/userlock"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -95,8 +94,8 @@ type execution struct {
 	// returning holds the rows of a RETURNING clause until the statement has succeeded. It is nil for other statements.
 	returning *dml.Returning
 	restart   restartPoint
-	// firstUserLock is the mark of the session's userlock.Journal at the start of the attempt.
-	firstUserLock userlock.Mark
+	// firstSideEffect marks the start of the attempt.
+	firstSideEffect sideEffectMark
 	// savedUserVars holds the session's user variables from before the statement's first assignment, or nil.
 	savedUserVars map[string]userVar
 	// cleanup is set by a LOAD DATA whose transaction has more than one batch of rows.
@@ -122,7 +121,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	e, now := m.frame.newExecution()
 	e.statement, e.s, e.ctx, e.w, e.m, e.attempt, e.admission, e.now = st, s, ctx, w, m, attempt, s.admission, s.clock()
 	s.initMemory(&e.memory)
-	e.warnings.Limit, e.firstUserLock = maxWarnings, s.userLocks.Mark()
+	e.warnings.Limit, e.firstSideEffect = maxWarnings, s.markSideEffects()
 	e.expr = expr.Context{
 		Flags:   exprFlags(st.node, s.parser.mode, st.imports == nil && s.vars.Compatibility() == compat.MySQL) | dag.FlagMySQLErrors,
 		SQLMode: planner.ExprMode(s.parser.mode), Location: s.location,

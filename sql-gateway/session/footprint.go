@@ -68,7 +68,7 @@ func (f functions) FunctionWrites(name string) bool {
 // FunctionLocks implements bind.FunctionWriters.
 func (f functions) FunctionLocks(name string) bool {
 	used := f.e.s.functionFootprint(name)
-	return used.Changes || used.LockingReads
+	return used.Changes || used.Locks
 }
 
 // ProgramsAssign implements bind.FunctionWriters.

@@ -72,6 +72,7 @@ func (e *execution) lockRows(intent transaction.Intent, lock record.Lock, q *exe
 	}
 	reads := e.txn.ReadSavepoint()
 	err := st.Run(e.ctx, try)
+	e.releaseUserLocks(e.s.userLocks.TakeReserved(e.restart.sideEffects.userLocks))
 	// Once a query with SKIP LOCKED has been opened, the result is not serializable by definition, and the consumers of a queue would
 	// abort each other.
 	if e.reads.Intent == transaction.SkipLocked {

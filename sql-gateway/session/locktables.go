@@ -195,7 +195,6 @@ func (e *execution) yieldToRename(err error) (bool, error) {
 		return false, err
 	}
 	s.blocksRename = nil
-	e.resetForRetry()
 	err = tables{e}.checkLocks(def)
 	return err == nil, err
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
-	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // Query implements wire.Session. It executes the statements in text in order. Each statement is parsed only after the previous ones
@@ -99,6 +98,9 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 	if outermost {
 		defer s.endAdmission()
 	}
+	if !s.txn.Inner() {
+		s.undoLog = nil
+	}
 	for attempt := 1; ; {
 		before()
 		e := s.newExecution(ctx, st, m, w, attempt)
@@ -117,8 +119,6 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 		switch {
 		case again:
 			attempt++ // only conflicts count
-		case err != nil && e.rerunnable && !e.canRestoreUserLocks(e.firstUserLock) && clienterr.IsRetryable(err):
-			err = mysql.NewErr(mysql.ErrLockDeadlock) // which applications retry
 		case e.reoptimizes(err):
 			again = true
 		case first && s.blocksRename != nil:
@@ -127,6 +127,9 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 			again, err = e.retryWithMemory(err)
 		}
 		if !again {
+			return err
+		}
+		if err := e.resetForRetry(); err != nil {
 			return err
 		}
 	}

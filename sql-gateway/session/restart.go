@@ -5,7 +5,6 @@ import (
 
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/sql-gateway/kv/userlock"
 )
 
 // restartPoint is the state from which a statement has begun to lock rows, and to which a conflict returns it. Only that part of
@@ -13,7 +12,7 @@ import (
 type restartPoint struct {
 	warnings     expr.Warnings
 	lastInsertID *uint64
-	userLocks    userlock.Mark
+	sideEffects  sideEffectMark
 	// resumes is set if an earlier part has run a function or assigned a variable. Only then are the other fields set.
 	resumes  bool
 	writes   transaction.Mark
@@ -23,7 +22,7 @@ type restartPoint struct {
 // setRestartPoint returns the transaction's savepoint at that point.
 func (e *execution) setRestartPoint() (savepoint int) {
 	p := &e.restart
-	*p = restartPoint{warnings: e.warnings, lastInsertID: e.lastInsertID, userLocks: e.s.userLocks.Mark()}
+	*p = restartPoint{warnings: e.warnings, lastInsertID: e.lastInsertID, sideEffects: e.s.markSideEffects()}
 	if e.savedUserVars == nil {
 		return e.undoTo
 	}
@@ -32,7 +31,7 @@ func (e *execution) setRestartPoint() (savepoint int) {
 }
 
 // Restart implements transaction.Session.
-func (e *execution) Restart() (ok bool) {
+func (e *execution) Restart(keepUserLocks bool) error {
 	p := &e.restart
 	if p.resumes {
 		e.s.txn.RollbackToMark(p.writes)
@@ -44,6 +43,8 @@ func (e *execution) Restart() (ok bool) {
 	}
 	list := p.warnings.List
 	e.warnings.List, e.warnings.Count, e.lastInsertID = list[:len(list):len(list)], p.warnings.Count, p.lastInsertID
-	e.releaseUserLocksSince(p.userLocks)
-	return e.canRestoreUserLocks(p.userLocks)
+	if keepUserLocks {
+		e.s.userLocks.ReserveSince(p.sideEffects.userLocks)
+	}
+	return e.undoSideEffects(p.sideEffects)
 }

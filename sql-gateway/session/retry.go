@@ -32,21 +32,16 @@ func (e *execution) isRerunnable() bool {
 // because they might not fit in the memory of the next attempt, which is pessimistic.
 func (e *execution) canRerun() bool {
 	flushed := e.reads.Mode == transaction.Bulk && e.txn != nil && e.txn.Flushed()
-	return e.rerunnable && !flushed && e.canRestoreUserLocks(e.firstUserLock)
+	return e.rerunnable && !flushed
 }
 
-// retry reports whether the statement should be retried after this attempt ended with err. If so, it first backs off and resets the
-// warnings and user variables.
+// retry reports whether the statement should be retried after this attempt ended with err. If so, it first backs off.
 func (e *execution) retry(err error) bool {
 	if err == nil || e.attempt == attemptsMax || !e.canRerun() || !clienterr.IsRetryable(err) {
 		return false
 	}
 	defer waits.Enter(e.ctx, waits.Backoff).Leave()
-	if clock.Sleep(e.ctx, retryPause<<min(e.attempt, 6)) != nil {
-		return false
-	}
-	e.resetForRetry()
-	return true
+	return clock.Sleep(e.ctx, retryPause<<min(e.attempt, 6)) == nil
 }
 
 // allowReoptimization lets a query stop for a better plan, once. Its rows must go straight to the client, so that it cannot stop
@@ -62,16 +57,13 @@ func (e *execution) reoptimizes(err error) bool {
 	if err == nil || !e.reads.CanRestart() {
 		return false
 	}
-	if e.m.underestimate, _ = errors.AsType[*logical.UnderestimateError](err); e.m.underestimate == nil {
-		return false
-	}
-	e.resetForRetry()
-	return true
+	e.m.underestimate, _ = errors.AsType[*logical.UnderestimateError](err)
+	return e.m.underestimate != nil
 }
 
 // resetForRetry reverts what a failed attempt has changed in the session.
-func (e *execution) resetForRetry() {
+func (e *execution) resetForRetry() error {
 	e.s.warnings = nil
 	e.undoAssignments()
-	e.releaseUserLocksSince(e.firstUserLock)
+	return e.undoSideEffects(e.firstSideEffect)
 }

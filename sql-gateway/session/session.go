@@ -42,14 +42,16 @@ type Session struct {
 	userVars map[string]userVar
 	// userLocks lists the session's acquisitions in Gateway.UserLocks.
 	userLocks userlock.Journal
-	parser    sqlParser
-	prepared  map[string]*prepared // by PREPARE, lower-case name
-	programs  programs
-	texts     textCache
-	charsets  charsetCache
-	released  bool          // COMMIT RELEASE: the connection ends
-	slow      time.Duration // long_query_time, if slowSet
-	slowSet   bool
+	// undoLog undoes the changes of the session by the running statement's triggers and functions; see undoSideEffects.
+	undoLog  []func(retried *execution) error
+	parser   sqlParser
+	prepared map[string]*prepared // by PREPARE, lower-case name
+	programs programs
+	texts    textCache
+	charsets charsetCache
+	released bool          // COMMIT RELEASE: the connection ends
+	slow     time.Duration // long_query_time, if slowSet
+	slowSet  bool
 
 	utf8Only     bool   // see checkTextVariable
 	stateChanges uint64 // see wire.SessionState.Changes

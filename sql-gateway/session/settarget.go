@@ -104,6 +104,7 @@ func (t setTarget) Apply(name, val string) error {
 		}
 		s.lastInsertID = id
 	}
+	s.logVariable(name)
 	s.vars.SetLinked(name, val)
 	return nil
 }

@@ -33,6 +33,14 @@ func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error
 		return datum.Datum{}, err
 	}
 	locks := s.gw.UserLocks.Of(s.gw.Peers.Member, s.id)
+	if s.userLocks.IsReserved(args[0]) { // to this attempt, the lock is free
+		switch name {
+		case "is_free_lock":
+			return datum.NewInt64(1), nil
+		case "release_lock", "is_used_lock":
+			return datum.Datum{}, nil
+		}
+	}
 	switch name {
 	case "get_lock":
 		defer waits.Enter(ctx, waits.MetadataLock).Leave()
@@ -56,23 +64,7 @@ func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error
 // releaseUserLocks releases all user-level locks, and returns the number of their acquisitions.
 func (s *Session) releaseUserLocks() int {
 	s.userLocks.TakeSince(userlock.Mark{})
-	return s.gw.UserLocks.ReleaseAll(s.id)
-}
-
-// canRestoreUserLocks reports whether an attempt that began at mark may be repeated. With range locks, one that has released an
-// earlier user-level lock may not: the next attempt would run without that lock, and release it again.
-func (e *execution) canRestoreUserLocks(mark userlock.Mark) bool {
-	return e.s.userLocks.CanReturnTo(mark) || !e.s.txn.UsesRangeLocks()
-}
-
-// releaseUserLocksSince undoes the calls of GET_LOCK by a failed attempt, because the next one repeats them.
-func (e *execution) releaseUserLocksSince(mark userlock.Mark) {
-	s := e.s
-	for _, name := range s.userLocks.TakeSince(mark) {
-		if _, err := s.gw.UserLocks.Of(s.gw.Peers.Member, s.id).Release(e.ctx, name); err != nil {
-			s.gw.Log.Warn("cannot release the user-level lock of a failed attempt", "connection", s.id, "err", err)
-		}
-	}
+	return s.gw.UserLocks.ReleaseAll(s.id) - len(s.userLocks.TakeReserved(userlock.Mark{}))
 }
 
 // secondsMax caps a number of seconds so that it fits in a time.Duration.

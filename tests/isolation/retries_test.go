@@ -39,6 +39,30 @@ func testEffectsOfRetries(t *testing.T, at *site) {
 	}
 }
 
+// testSessionChangesOfRetries is testEffectsOfRetries for a function that sets a system variable and creates a temporary table.
+func testSessionChangesOfRetries(t *testing.T, at *site) {
+	at.resetDatabase(t)
+	s := &sessions{site: at, watch: map[string]*sql.Conn{}, conns: map[string]*sql.Conn{}, started: map[string]chan string{}}
+	holder, waiter := s.conn(t, "holder"), s.conn(t, "waiter")
+	do(t, holder, "CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 0)",
+		`CREATE FUNCTION f() RETURNS INT READS SQL DATA BEGIN
+			SET group_concat_max_len = @@group_concat_max_len + 1, sql_mode = '';
+			CREATE TEMPORARY TABLE scratch (n INT); INSERT INTO scratch VALUES (1); RETURN 1; END`)
+	for _, statement := range []string{"UPDATE t SET v = v + f()", "SELECT f(), (SELECT SUM(v) FROM t FOR UPDATE)"} {
+		for _, begin := range []string{"DO 0", "BEGIN"} {
+			do(t, waiter, "SET group_concat_max_len = 100, sql_mode = 'ANSI_QUOTES'", begin)
+			do(t, holder, "BEGIN", "UPDATE t SET v = v + 1")
+			require.Equal(t, "waits", s.start(t, "waiter", waiter, statement), statement)
+			do(t, holder, "COMMIT")
+			assert.NotContains(t, <-s.started["waiter"], "ERROR", statement)
+			do(t, waiter, "COMMIT")
+			const effects = "SELECT CONCAT_WS(' ', COUNT(*), @@group_concat_max_len, @@sql_mode) FROM scratch"
+			assert.Equal(t, "1 101 ANSI_QUOTES", ask(t, waiter, effects), "%s; %s", begin, statement)
+			do(t, waiter, "DROP TEMPORARY TABLE scratch")
+		}
+	}
+}
+
 // testReleaseIsNotRepeated has a statement release a user-level lock and wait for a row that then changes. It must either succeed
 // with one release, or fail with an error that applications retry.
 func testReleaseIsNotRepeated(t *testing.T, at *site) {

@@ -58,6 +58,8 @@ type Session interface {
 	Warn(w schema.Warning)
 	// SetDB changes the current database. An empty name selects none.
 	SetDB(name string)
+	// OnRetry records how to undo the statement, in case it belongs to a trigger or function whose caller is retried.
+	OnRetry(undo func(context.Context) error)
 	// Plan plans a query. If star is not nil, Plan calls it with the columns that each wildcard expands to.
 	Plan(query ast.ResultSetNode, star func(star *ast.WildCardField, columns []*ast.ColumnName)) (*planner.Plan, error)
 	// Insert runs an INSERT ... SELECT as part of the statement.

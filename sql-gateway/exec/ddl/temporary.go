@@ -54,8 +54,16 @@ func (s *Statement) createTemporary(ctx context.Context, stmt *ast.CreateTableSt
 	}
 	warnings, err := own.CreateTemporary(ctx, db, &named, model)
 	s.warn(warnings)
-	if err != nil || existed || stmt.Select == nil {
+	if err != nil || existed {
 		return wire.OK{}, err
+	}
+	name := &ast.TableName{Schema: stmt.Table.Schema, Name: stmt.Table.Name}
+	drop := func(ctx context.Context) error {
+		_, err := own.DropTables(ctx, &ast.DropTableStmt{IfExists: true, Tables: []*ast.TableName{name}})
+		return err
+	}
+	if s.OnRetry(drop); stmt.Select == nil {
+		return wire.OK{}, nil
 	}
 	created, err := s.Temporary.Find(db.Name, stmt.Table.Name.O)
 	if err != nil {
@@ -63,10 +71,7 @@ func (s *Statement) createTemporary(ctx context.Context, stmt *ast.CreateTableSt
 	}
 	ok, err := s.insertSelected(stmt, model.Selected, created)
 	if err != nil {
-		s.cleanUp(ctx, "cannot drop temporary table after failed CREATE ... SELECT", func(ctx context.Context) error {
-			_, err := own.DropTables(ctx, &ast.DropTableStmt{Tables: []*ast.TableName{stmt.Table}})
-			return err
-		})
+		s.cleanUp(ctx, "cannot drop temporary table after failed CREATE ... SELECT", drop)
 	}
 	return ok, err
 }

@@ -22,8 +22,8 @@ type Footprint struct {
 	// Changes is set if a program changes a table. Assigned are the user variables that programs assign.
 	Changes  bool
 	Assigned []string
-	// LockingReads is set if a program has a locking clause.
-	LockingReads bool
+	// Locks is set if a program has a locking clause or calls GET_LOCK.
+	Locks bool
 
 	programs *Cache
 	seen     map[any]bool // triggers and routines
@@ -94,7 +94,7 @@ func (f *Footprint) addProgram(definition any, db string, p *program.Program) {
 	if !f.seen[definition] {
 		f.seen[definition] = true
 		f.Changes, f.Assigned = f.Changes || len(p.Uses.Targets) > 0, append(f.Assigned, p.Uses.Assigned...)
-		f.LockingReads = f.LockingReads || p.Uses.LockingReads
+		f.Locks = f.Locks || p.Uses.Locks
 		f.addUses(db, &p.Uses, false)
 	}
 }

@@ -66,8 +66,9 @@ type Session interface {
 	InsertsOnly() bool
 	// InsertsValues reports whether the statement is any INSERT or REPLACE without a query or subquery.
 	InsertsValues() bool
-	// Restart resets the session state that a failed attempt has changed. It returns false if some of that cannot be reset.
-	Restart() (ok bool)
+	// Restart resets the session state that a failed attempt has changed. With keepUserLocks, no other connection gets the
+	// attempt's user-level locks before the statement ends.
+	Restart(keepUserLocks bool) error
 	// SetWaiting records whether the statement may currently be waiting for locks.
 	SetWaiting(waits bool)
 }
@@ -114,8 +115,8 @@ func (s *Statement) Run(ctx context.Context, try func() (record.Keys, error)) er
 		}
 		s.Txn.RollbackTo(s.UndoTo)
 		s.ForgetReads(reads)
-		if !s.Restart() {
-			return &kvclient.SerializationError{}
+		if err := s.Restart(early); err != nil { // the next snapshot must follow all locks
+			return err
 		}
 		if s.Search != nil {
 			s.Txn.fixed.Store(fixed) // a nested query of the attempt may have taken the snapshot too early

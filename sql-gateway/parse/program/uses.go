@@ -15,8 +15,8 @@ type Uses struct {
 	Targets []Name
 	// Assigned are the user variables that it may assign, in lower case.
 	Assigned []string
-	// LockingReads is set if it has a locking clause.
-	LockingReads bool
+	// Locks is set if it has a locking clause or calls GET_LOCK.
+	Locks bool
 }
 
 // UsesOf returns the names in a statement.
@@ -31,7 +31,7 @@ func (u *Uses) visit(n ast.Node) {
 	case *ast.TableName:
 		u.Tables = append(u.Tables, Name{n.Schema.O, n.Name.O})
 	case *ast.SelectStmt:
-		u.LockingReads = u.LockingReads || n.LockInfo != nil && n.LockInfo.LockType != ast.SelectLockNone
+		u.Locks = u.Locks || n.LockInfo != nil && n.LockInfo.LockType != ast.SelectLockNone
 	case *ast.InsertStmt:
 		u.addTargets(n.Table)
 	case *ast.UpdateStmt:
@@ -52,6 +52,7 @@ func (u *Uses) visit(n ast.Node) {
 		}
 	case *ast.FuncCallExpr:
 		u.Functions = append(u.Functions, Name{n.Schema.O, n.FnName.O})
+		u.Locks = u.Locks || n.FnName.L == ast.GetLock
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 type FunctionWriters interface {
 	// FunctionWrites reports whether the function with a qualified name may change a table or a user variable.
 	FunctionWrites(full string) bool
-	// FunctionLocks reports whether it may change or lock rows.
+	// FunctionLocks reports whether it may change or lock rows, or take a user-level lock.
 	FunctionLocks(full string) bool
 	// ProgramsAssign reports whether the functions and triggers that the statement runs may assign a user variable. The
 	// answer may turn to true as more of the statement is bound.
@@ -29,11 +29,12 @@ func (b *builder) callsWriter(e *scalar.Expr) bool {
 	return ok && slices.ContainsFunc(e.StoredCalls(), funcs.FunctionWrites)
 }
 
-// readsAndCallsLocker reports whether a bound query reads tables and calls a function that may lock rows. MySQL may run that
+// readsAndCallsLocker reports whether a bound query reads tables and calls a function that may take locks. MySQL may run that
 // function first, and then takes the snapshot after its locks. A plan may read in any order, so the query runs as a locking read.
 func (b *builder) readsAndCallsLocker() bool {
 	funcs, ok := b.Ctx.Vars.(FunctionWriters)
-	return ok && b.ctx.RangeLocks && !b.ctx.LocksSources && len(b.scans) > 0 && slices.ContainsFunc(b.Functions, funcs.FunctionLocks)
+	return ok && b.ctx.RangeLocks && !b.ctx.LocksSources && len(b.scans) > 0 &&
+		(b.GetsLock || slices.ContainsFunc(b.Functions, funcs.FunctionLocks))
 }
 
 // programsAssign reports whether a user variable may change from one row of the statement to the next through a stored program.

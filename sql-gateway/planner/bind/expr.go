@@ -149,7 +149,8 @@ func (c *clause) leaf(node ast.ExprNode) (*scalar.Expr, error) {
 // condition builds the conjuncts of a WHERE, ON or HAVING. Subqueries that are conjuncts of their own become joins.
 func (c *clause) condition(node ast.ExprNode) ([]*scalar.Expr, error) {
 	var conds []*scalar.Expr
-	defer func(outer position) { c.b.position = outer }(c.b.position)
+	outer := c.b.position
+	defer func() { c.b.position = outer }()
 	for i, part := range splitAndAST(nil, node) {
 		c.b.position.skippable = c.b.position.skippable || i > 0
 		joined, err := c.conjunct(part)
@@ -177,7 +178,8 @@ func (c *clause) condition(node ast.ExprNode) ([]*scalar.Expr, error) {
 			conds = append(conds, e)
 		}
 	}
-	return conds, nil
+	c.b.position = outer
+	return c.hoistUserLocks(conds)
 }
 
 // splitAndAST appends the conjuncts of n.

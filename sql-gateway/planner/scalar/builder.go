@@ -36,6 +36,8 @@ type Builder struct {
 	Materializing bool
 	// Acts: there are expressions with effects, see Expr.HasEffect.
 	Acts bool
+	// GetsLock is set if an expression calls GET_LOCK.
+	GetsLock bool
 	// Functions are the qualified names of the stored functions that are called and not inlined.
 	Functions []string
 	// Params are the parameters that constants stand for, each behind those that it is computed from.

@@ -92,8 +92,29 @@ func (b *Builder) SessionCall(name string, args []*Expr) (*Expr, error) {
 		}
 		args = append([]*Expr{first}, args[1:]...)
 	}
-	b.Acts = true
+	b.Acts, b.GetsLock = true, b.GetsLock || name == "get_lock"
 	return b.volatileCall(tipb.ScalarFuncSig_Lock, name, ConstIntType(21), append([]*Expr{b.TextConst(name)}, args...)...)
+}
+
+var userLockFunctions = []string{"get_lock", "release_lock", "release_all_locks", "is_free_lock", "is_used_lock"}
+
+func (e *Expr) isUserLockCall() bool {
+	return e.Kind == KindFunc && e.Sig == tipb.ScalarFuncSig_Lock && slices.Contains(userLockFunctions, e.Name)
+}
+
+// CallsUserLock reports whether e calls a user-level lock function, such as GET_LOCK.
+func (e *Expr) CallsUserLock() bool {
+	return e.isUserLockCall() || slices.ContainsFunc(e.Args, (*Expr).CallsUserLock)
+}
+
+// IsStableExceptUserLocks reports whether such calls are the only volatile parts of e.
+func (e *Expr) IsStableExceptUserLocks() bool {
+	stable := true
+	e.walk(func(x *Expr) bool {
+		stable = stable && (!x.volatile || x.isUserLockCall())
+		return stable
+	})
+	return stable
 }
 
 // ShortCircuitElt makes a call of ELT evaluate only the argument that it returns.
