@@ -216,6 +216,7 @@ func planBound(b *bind.Bound, try Trial) (*exec.Query, error) {
 	q := &exec.Query{Fields: b.Fields, Ctx: b.Exprs.Ctx, Params: len(b.Context.Params)}
 	q.ParamTypes = slices.Clone(b.Context.ParamTypes) // a cached plan must not keep the memory of its first execution alive
 	q.Locks, q.SkipsLocked, q.Defers, q.StrictResult = b.Locks, b.SkipsLocked, b.Defers, b.StrictResult
+	q.MaySkipUnlocked = b.MaySkipUnlocked
 	o.restrictShared(b)
 	for _, s := range b.Scalars {
 		p, err := o.optimize(s.Node, s.Cols)

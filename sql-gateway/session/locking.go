@@ -164,7 +164,9 @@ func (e *execution) lockingRead(p *plan) (*result, error) {
 			rows, err = e.reads.OpenRecords(p.stored, records, e.retainsRows())
 			return err
 		}
-		rows, e.locking.FoundNothing, err = dml.ReadRows(e.ctx, newEnv(e), p.Query)
+		var empty bool
+		rows, empty, err = dml.ReadRows(e.ctx, newEnv(e), p.Query)
+		e.locking.Provisional = empty || p.MaySkipUnlocked
 		return err
 	})
 	return e.resultRoom.Of(result{columns: p.columns, rows: rows, plan: p}), err

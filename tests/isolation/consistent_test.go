@@ -96,16 +96,23 @@ func testConsistentReads(t *testing.T, at *site) {
 	do(t, reader, "COMMIT")
 }
 
-// testProvisionalSnapshot shows what follows a locking read that returns no row. InnoDB has taken the snapshot then if its plan has
-// read an unlocked table. Scree gives an answer only if it is right in both cases.
+// testProvisionalSnapshot shows what follows a locking read that may not need its unlocked tables. InnoDB has taken the snapshot
+// if its plan has read one. Scree gives an answer only if it is right in both cases.
 func testProvisionalSnapshot(t *testing.T, reader, rival *sql.Conn) {
 	const (
 		unread = "SELECT (SELECT SUM(v) FROM entry) FROM account WHERE n < 0 FOR UPDATE"
 		read   = "SELECT COUNT(*) FROM account WHERE id IN (SELECT account FROM entry WHERE v = 7) GROUP BY id FOR UPDATE"
 	)
-	do(t, reader, "BEGIN", unread, unread)
-	do(t, rival, "INSERT INTO later VALUES (1)")
-	assert.Equal(t, "1", ask(t, reader, "SELECT COUNT(*) FROM later"), "another table has changed")
+	for i, query := range []string{
+		unread,
+		"SELECT IF(n < 0, (SELECT SUM(v) FROM entry), 0) FROM account FOR UPDATE",
+		"SELECT id FROM account WHERE n >= 0 OR EXISTS (SELECT * FROM entry WHERE v = n) FOR UPDATE",
+		"SELECT SUM((SELECT SUM(v) FROM entry)) FROM account WHERE n < 0 FOR UPDATE",
+	} {
+		do(t, reader, "BEGIN", query, query)
+		do(t, rival, fmt.Sprintf("INSERT INTO later VALUES (%d)", i))
+		assert.Equal(t, fmt.Sprint(i+1), ask(t, reader, "SELECT COUNT(*) FROM later"), "another table has changed after %s", query)
+	}
 	for _, c := range []struct{ first, second, onInnoDB string }{
 		{unread, "SELECT MAX(v) FROM entry", "7"},
 		{read, "SELECT MAX(v) FROM entry", "0"},

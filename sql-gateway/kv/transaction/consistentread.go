@@ -49,14 +49,14 @@ func (s *Statement) beginConsistentReads(ctx context.Context, early bool) error 
 	return s.Txn.validateProvisionalReads(ctx)
 }
 
-// endConsistentReads follows an attempt. One that has failed gives up the snapshot that it has taken. For one that has found no
-// row, that snapshot becomes provisional, unless it has read too many ranges to remember.
+// endConsistentReads follows an attempt. One that has failed gives up the snapshot that it has taken. So does a provisional
+// one, unless it has read too many ranges to remember.
 func (s *Statement) endConsistentReads(err error) {
 	switch c := &s.Search.consistent; {
 	case !c.took:
-	case err != nil || s.FoundNothing && s.Txn.readCommitted:
+	case err != nil || s.Provisional && s.Txn.readCommitted:
 		s.Txn.fixed.Store(false)
-	case s.FoundNothing && len(c.ranges) <= rangesPerBatch:
+	case s.Provisional && len(c.ranges) <= rangesPerBatch:
 		s.Txn.fixed.Store(false)
 		s.Txn.provisional.add(c.ranges, s.Txn.SnapshotTS())
 	}

@@ -46,8 +46,8 @@ type Statement struct {
 	Sources    Sources
 	// SemiConsistent is set for an UPDATE that InnoDB lets pass locked rows under READ COMMITTED; see TableSearch.PassesLocked.
 	SemiConsistent bool
-	// FoundNothing is set by the attempt of a locking read if its result is empty.
-	FoundNothing bool
+	// Provisional is set by the attempt of a locking read if InnoDB might not have taken the snapshot; see provisional.go.
+	Provisional bool
 	Session
 
 	// Search is set while Run runs a statement with range locks.

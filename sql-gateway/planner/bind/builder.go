@@ -108,7 +108,9 @@ type Bound struct {
 	Locks   bool // there are logical.Locks, or functions whose locks precede the snapshot
 	// SkipsLocked is set if one of them has SKIP LOCKED.
 	SkipsLocked bool
-	Defers      bool // some logical.Apply has a Failure column, or the length of a GROUP_CONCAT is checked
+	// MaySkipUnlocked is that of exec.Query.
+	MaySkipUnlocked bool
+	Defers          bool // some logical.Apply has a Failure column, or the length of a GROUP_CONCAT is checked
 	// StrictResult is set if Node is a projection that is to be evaluated as by an UPDATE in strict mode.
 	StrictResult bool
 	// Reads are the IDs of the tables that the statement reads itself or through views.
@@ -147,7 +149,8 @@ func (b *builder) bound(r *rel) (*Bound, error) {
 	return &Bound{
 		Context: b.ctx, Exprs: b.Builder, Node: r.node, Cols: r.cols, Fields: r.fields, Scalars: b.scalars, Hints: b.hints,
 		Locks: locks, Defers: len(b.failures) > 0 || b.checksConcat, Reads: reads, Isolated: b.isolated, StrictResult: r.strict,
-		SkipsLocked: slices.ContainsFunc(b.locks, func(l *pendingLock) bool { return logical.Skips(l.clause) }),
+		SkipsLocked:     slices.ContainsFunc(b.locks, func(l *pendingLock) bool { return logical.Skips(l.clause) }),
+		MaySkipUnlocked: locks && b.maySkipUnlocked(),
 	}, nil
 }
 

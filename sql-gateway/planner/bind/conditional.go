@@ -21,12 +21,15 @@ type position struct {
 	// skippable is set if the statement may never evaluate the expression: in a branch of this or of an enclosing query, and in a
 	// condition that follows another.
 	skippable bool
+	// outerBranch is set inside a subquery in a branch.
+	outerBranch bool
 }
 
 // enter returns the position of node, an operand of the current expression.
 func (p position) enter(node ast.ExprNode) position {
 	conditional := p.first != nil && node != p.first
-	return position{first: firstOperand(node), branch: p.branch || conditional, skippable: p.skippable || conditional}
+	p.first, p.branch, p.skippable = firstOperand(node), p.branch || conditional, p.skippable || conditional
+	return p
 }
 
 // firstOperand returns the operand that a short-circuiting expression always evaluates, and nil for other expressions.

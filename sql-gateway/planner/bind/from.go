@@ -205,7 +205,7 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 	if b.scans == nil {
 		b.scans = map[*logical.Scan]*source{}
 	}
-	b.scans[scan] = src
+	b.scans[scan], src.inBranch = src, b.position.outerBranch
 	b.addReference(src)
 	return rows, src.names, sc.addSource(src)
 }

@@ -32,6 +32,8 @@ type pendingLock struct {
 	implicit bool
 	// limited means that above is the LIMIT of the block, and firstOnly that only the first row is needed.
 	limited, firstOnly bool
+	// aggregated means that the block returns a row even if it has found none.
+	aggregated bool
 	// filter and order, if set, select that first row.
 	filter []*scalar.Expr
 	order  []logical.OrderItem
@@ -83,7 +85,7 @@ func (q *selectBuilder) lockSources(sources []*source, l pendingLock) (err error
 	}
 	switch {
 	case q.group != nil:
-		l.above = q.group.input
+		l.above, l.aggregated = q.group.input, q.s.GroupBy == nil
 		err = q.group.lockExtreme(&l)
 	case q.s.Distinct || q.hasWindows():
 		l.above = q.node

@@ -41,6 +41,16 @@ func (b *builder) placeLocks(r *rel) (found bool, err error) {
 	return true, nil
 }
 
+// maySkipUnlocked follows placeLocks. It reports whether MySQL could return a row without reading any of the unlocked tables.
+func (b *builder) maySkipUnlocked() bool {
+	for scan, src := range b.scans {
+		if scan.NonLocking && !src.inBranch {
+			return slices.ContainsFunc(b.locks, func(l *pendingLock) bool { return l.aggregated })
+		}
+	}
+	return len(b.isolated) == 0
+}
+
 // lockPlacer is the traversal of placeLocks.
 type lockPlacer struct {
 	b *builder

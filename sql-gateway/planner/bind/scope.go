@@ -94,6 +94,8 @@ func (s *scope) candidates(column string) []*name {
 
 // source is one table of a FROM clause.
 type source struct {
+	inBranch bool // see position.outerBranch
+
 	db, alias string // lower case
 	table     *schema.Table
 	guard     *privilege.Guard // of a table or view

@@ -32,7 +32,7 @@ func (c *clause) bindSubquery(node ast.ExprNode) (*rel, position, error) {
 		return nil, position{}, sqlerr.NotSupported("%T as a subquery", node)
 	}
 	owner, at := c.scope.owner, c.b.position
-	c.scope.owner, c.b.position = c, position{skippable: c.maySkip()}
+	c.scope.owner, c.b.position = c, position{skippable: c.maySkip(), outerBranch: at.branch || at.outerBranch}
 	defer func() { c.scope.owner, c.b.position = owner, at }()
 	r, err := c.b.query(sub.Query, c.scope, c.scope.ctes)
 	if err == nil && hasHint(sub.Query, "no_decorrelate") {

@@ -50,6 +50,8 @@ type Query struct {
 	Locks bool
 	// SkipsLocked is set if it has a locking clause with SKIP LOCKED.
 	SkipsLocked bool
+	// MaySkipUnlocked is set for a locking read that can have a row without needing any of its unlocked tables.
+	MaySkipUnlocked bool
 	// Defers is set if correlated subqueries or GROUP_CONCAT defer their errors; see logical.Apply.
 	Defers bool
 	// StrictResult is set if the projection at the root is evaluated as by an UPDATE in strict mode.
