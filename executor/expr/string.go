@@ -9,6 +9,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/chartable"
 )
@@ -175,10 +176,29 @@ func caseRow(convert func(dst, s []byte) []byte, text bool) rowFn {
 		if !text && isBinaryType(f.args[0]) {
 			return f.put(i, s)
 		}
+		from := len(f.out.data)
 		f.out.data = convert(f.out.data, s)
+		if f.args[0].Charset != "utf8mb4" {
+			if set := charsetOf(f.args[0]); set != nil && !set.Has(f.out.data[from:]) {
+				f.out.data = convertWithin(set, convert, f.out.data[:from], s)
+			}
+		}
 		f.out.end(i)
 		return nil
 	}
+}
+
+// convertWithin appends s in the other case, except for the characters whose counterparts the character set lacks.
+func convertWithin(set *charset.Charset, convert func(dst, s []byte) []byte, dst, s []byte) []byte {
+	for len(s) > 0 {
+		_, size := utf8.DecodeRune(s)
+		from := len(dst)
+		if dst = convert(dst, s[:size]); !set.Has(dst[from:]) {
+			dst = append(dst[:from], s[:size]...)
+		}
+		s = s[size:]
+	}
+	return dst
 }
 
 var lowerText, upperText = caseMapping(unicode.ToLower), caseMapping(unicode.ToUpper)
