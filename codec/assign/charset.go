@@ -33,6 +33,9 @@ func (c *Converter) recode(f *Target, s []byte, src *tipb.FieldType) ([]byte, er
 		s, _ = from.AppendEncoded(nil, s)
 		return s, nil
 	case to != nil && isBinaryString(src):
+		if rest := len(s) % to.MinLen(); rest != 0 { // as in MySQL, 0x41 is 'A' in utf16
+			s = append(make([]byte, to.MinLen()-rest, len(s)+to.MinLen()), s...)
+		}
 		text, ok := to.AppendDecoded(nil, s)
 		if !ok {
 			return text, c.ReportInvalidString(f, s)

@@ -163,11 +163,9 @@ func (c *Converter) enumSet(f *Target, d datum.Datum, src *tipb.FieldType) (datu
 		ok = !isSet && n >= 1 && n <= uint64(len(f.ft.Elems)) || isSet && n&^value.SetMask(f.ft.Elems) == 0
 	case !isSet && number && src.Tp == column.TypeEnum && d.Uint64() == 0:
 		ok = true // the error value of an ENUM, which differs from an element that is the empty string
-	case isSet:
-		n, ok = value.ParseSet(f.ft.Elems, c.text(d, src), f.Collator)
 	default:
-		n, ok = value.ParseEnum(f.ft.Elems, c.text(d, src), f.Collator)
-		ok = ok || named && src.Tp == column.TypeEnum && len(c.text(d, src)) == 0
+		n, ok = f.parseElements(c.text(d, src), src)
+		ok = ok || !isSet && named && src.Tp == column.TypeEnum && len(c.text(d, src)) == 0
 	}
 	if ok {
 		return datum.NewUint64(n), nil
@@ -178,6 +176,22 @@ func (c *Converter) enumSet(f *Target, d datum.Datum, src *tipb.FieldType) (datu
 		n = 0
 	}
 	return datum.NewUint64(n), c.Report(columnError(value.CodeDataTruncatedCol, f, c.Row))
+}
+
+// parseElements returns the number of an ENUM or SET for its text, which has the type src. A binary string is read in the column's
+// character set, as in MySQL, and otherwise as UTF-8, which binary dumps have outside MySQL mode.
+func (f *Target) parseElements(text []byte, src *tipb.FieldType) (n uint64, ok bool) {
+	if set := nonUTF8Charset(f.ft); set != nil && isBinaryString(src) {
+		if decoded, valid := set.AppendDecoded(nil, text); valid {
+			if n, ok = f.parseElements(decoded, nil); ok {
+				return n, true
+			}
+		}
+	}
+	if f.ft.Tp == column.TypeSet {
+		return value.ParseSet(f.ft.Elems, text, f.Collator)
+	}
+	return value.ParseEnum(f.ft.Elems, text, f.Collator)
 }
 
 func isNumber(d datum.Datum) bool {
