@@ -7,11 +7,13 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -57,8 +59,9 @@ func createTrigger(_ context.Context, q *request, t *Result) error {
 	if held, _ := q.Access().Table(strings.ToLower(table.DB), strings.ToLower(table.Name)); held&account.Trigger == 0 {
 		return privilege.Lacks("TRIGGER")
 	}
-	t.Add(tr.Name, sysvar.PortableSQLMode(tr.SQLMode), schema.CreateTriggerText(table, tr),
-		tr.Charset, tr.Collate, tr.DBCollate, time.UnixMicro(tr.Created))
+	text := schema.CreateTriggerText(table, tr)
+	t.Add(tr.Name, sysvar.PortableSQLMode(tr.SQLMode), text,
+		definitionCharset(text, tr.Charset), tr.Collate, tr.DBCollate, time.UnixMicro(tr.Created))
 	return nil
 }
 
@@ -107,11 +110,12 @@ func createRoutine(kind string) func(context.Context, *request, *Result) error {
 					return err
 				}
 			}
-			text := any(schema.CreateRoutineText(r.WithModule(module), q.Compatibility()))
+			definition := schema.CreateRoutineText(r.WithModule(module), q.Compatibility())
+			text := any(definition)
 			if row[15] == nil {
 				text = nil
 			}
-			t.Add(r.Name, sysvar.PortableSQLMode(r.SQLMode), text, r.Charset, r.Collate, r.DBCollate)
+			t.Add(r.Name, sysvar.PortableSQLMode(r.SQLMode), text, definitionCharset(definition, r.Charset), r.Collate, r.DBCollate)
 			return nil
 		}
 		return sqlerr.New(mysql.ErrSpDoesNotExist, kind, name)
@@ -149,6 +153,16 @@ func createEvent(_ context.Context, q *request, t *Result) error {
 		return err
 	}
 	text := schema.CreateEventText(r, zone, q.Compatibility())
-	t.Add(r.Name, sysvar.PortableSQLMode(r.SQLMode), r.Schedule.TimeZone, text, r.Charset, r.Collate, r.DBCollate)
+	t.Add(r.Name, sysvar.PortableSQLMode(r.SQLMode), r.Schedule.TimeZone, text,
+		definitionCharset(text, r.Charset), r.Collate, r.DBCollate)
 	return nil
+}
+
+// definitionCharset returns the character_set_client with which the text of a program, created with the set client, can be loaded
+// again. Dump programs read the text without conversion, and so get UTF-8.
+func definitionCharset(text, client string) string {
+	if set := charset.Find(client); set == nil || set.Native() || syntax.IsASCII(text) {
+		return client
+	}
+	return schema.DefaultCharset
 }
