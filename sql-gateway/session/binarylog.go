@@ -90,6 +90,6 @@ func (src source) Replicas() []binlog.Replica { return src.e.s.gw.Connections.Re
 func (s *Session) logClient() binlog.Client {
 	return binlog.Client{
 		Library: s.conn.Attributes()["_client_name"], Registered: s.process.IsRegisteredReplica(),
-		Variable: func(name string) (string, bool) { return s.userVars[name].text() },
+		Variable: func(name string) (string, bool) { return s.userVar(name).text() },
 	}
 }

@@ -1,14 +1,20 @@
 package session
 
 import (
+	"cmp"
+
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // The gateway uses UTF-8 internally. Text is converted only when it is received from or sent to a client that uses another
@@ -40,6 +46,9 @@ type charsetCache struct {
 
 // VectorsAsText implements wire.Session.
 func (s *Session) VectorsAsText() bool { return s.vars.At(sysvar.ScreeVectorsAsText).On }
+
+// ResultsInOwnCharsets implements wire.Session.
+func (s *Session) ResultsInOwnCharsets() bool { return s.vars.Compatibility() == compat.MySQL }
 
 // ResultCollation implements wire.Session.
 func (s *Session) ResultCollation() uint16 {
@@ -81,25 +90,61 @@ func (s *Session) fromClient(text string) string {
 	return text
 }
 
-// paramsFromClient converts the text parameters of a prepared statement to UTF-8, in place. Their types get the connection's
-// character set, in which a binary column stores them.
-func (s *Session) paramsFromClient(params []wire.Param) {
-	set := s.clientCharset()
-	if set == nil {
+// checkDecodable refuses a statement whose literals MySQL would read in another encoding than its names. That happens if only one of
+// the client's and the connection's character sets is binary, and the other is not UTF-8.
+func (s *Session) checkDecodable(text, connection string) error {
+	client := s.vars.At(sysvar.CharacterSetClient).Text
+	if (client == "binary") == (connection == "binary") || isUTF8(client) || isUTF8(connection) ||
+		s.vars.Compatibility() != compat.MySQL || syntax.IsASCII(text) {
+		return nil
+	}
+	return sqlerr.NotSupported("non-ASCII text with character_set_client = %s and character_set_connection = %s", client, connection)
+}
+
+// paramsFromClient converts the text parameters of a prepared statement to UTF-8, in place. Their types get the character set of
+// the statement, in which a binary column stores them. In MySQL mode, those of a binary client are bytes.
+func (p *prepared) paramsFromClient(params []wire.Param) {
+	set, client, collation := p.s.clientCharset(), p.s.vars.At(sysvar.CharacterSetClient).Text, p.pinnedCollation()
+	if set == nil && (collation == "" || isUTF8(client) && isUTF8(collation)) {
 		return
 	}
-	co, err := value.CollationByName(s.vars.At(sysvar.CollationConnection).Text)
-	if err != nil {
-		return
-	}
-	for i, p := range params {
-		if p.Value.Kind() == datum.Bytes && p.Type.Tp == column.TypeVarString && p.Type.Charset != "binary" {
-			text, _ := set.AppendDecoded(nil, p.Value.Bytes())
-			ft := *p.Type
-			ft.Charset, ft.Collate = co.Charset, co.FieldTypeID()
-			params[i] = wire.Param{Value: datum.NewBytes(text), Type: &ft}
+	for i, param := range params {
+		if param.Value.Kind() != datum.Bytes || param.Type.Tp != column.TypeVarString || param.Type.Charset == "binary" {
+			continue
 		}
+		if client == "binary" {
+			params[i].Type = scalar.BinaryType(len(param.Value.Bytes()))
+			continue
+		}
+		if set != nil {
+			text, _ := set.AppendDecoded(nil, param.Value.Bytes())
+			param.Value = datum.NewBytes(text)
+		}
+		params[i] = inCharsetOf(cmp.Or(collation, p.s.vars.At(sysvar.CollationConnection).Text), param)
 	}
+}
+
+// pinnedCollation returns the connection's collation at the time of preparation, which the statement keeps in MySQL mode. Otherwise
+// it returns "".
+func (p *prepared) pinnedCollation() string {
+	if p.s.vars.Compatibility() != compat.MySQL {
+		return ""
+	}
+	return p.kept.key.collation
+}
+
+// inCharsetOf gives a text parameter the character set of a collation, if that has all its characters.
+func inCharsetOf(collation string, p wire.Param) wire.Param {
+	if collation == "" || p.Value.Kind() != datum.Bytes || !schema.HasCollation(p.Type) {
+		return p
+	}
+	co, err := value.CollationByName(collation)
+	if err != nil || co.Charset == "binary" || co.Charset == p.Type.Charset || !charset.Find(co.Charset).Has(p.Value.Bytes()) {
+		return p
+	}
+	ft := *p.Type
+	ft.Charset, ft.Collate = co.Charset, co.FieldTypeID()
+	return wire.Param{Value: p.Value, Type: &ft}
 }
 
 // nameFromClient converts an identifier from the client's character set to UTF-8.
@@ -109,4 +154,15 @@ func (s *Session) nameFromClient(name string) string {
 		return string(text)
 	}
 	return name
+}
+
+// statementText returns a variable as the text of a statement. In MySQL mode, a binary connection takes its bytes.
+func (s *Session) statementText(v userVar) string {
+	text := v.val.AppendText(nil, v.ft)
+	if s.vars.At(sysvar.CollationConnection).Text == "binary" && s.vars.Compatibility() == compat.MySQL {
+		if set := charset.Find(v.ft.GetCharset()); set != nil && !set.Native() {
+			text, _ = set.AppendEncoded(nil, text)
+		}
+	}
+	return string(text)
 }

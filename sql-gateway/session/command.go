@@ -1,8 +1,6 @@
 package session
 
 import (
-	"strings"
-
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -95,13 +93,13 @@ func (e command) run() error {
 func (e command) prepare(stmt *ast.PrepareStmt) error {
 	s, text := e.s, stmt.SQLText
 	if stmt.SQLVar != nil {
-		v := s.userVars[strings.ToLower(stmt.SQLVar.Name)]
+		v := s.userVar(stmt.SQLVar.Name)
 		if v.val.IsNull() {
 			return sqlerr.Errorf(mysql.ErrParse, "the text of a prepared statement is NULL")
 		}
-		text = string(v.val.AppendText(nil, v.ft))
+		text = s.statementText(v)
 	}
-	name := strings.ToLower(stmt.Name)
+	name := s.foldName(stmt.Name)
 	delete(s.prepared, name)
 	p, err := s.prepare(e.ctx, text)
 	if err == nil {
@@ -115,7 +113,7 @@ func (e command) deallocate(stmt *ast.DeallocateStmt) error {
 	if _, err := e.s.findPrepared(stmt.Name, "DEALLOCATE PREPARE"); err != nil {
 		return err
 	}
-	delete(e.s.prepared, strings.ToLower(stmt.Name))
+	delete(e.s.prepared, e.s.foldName(stmt.Name))
 	return nil
 }
 

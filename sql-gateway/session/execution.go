@@ -97,7 +97,7 @@ type execution struct {
 	// firstSideEffect marks the start of the attempt.
 	firstSideEffect sideEffectMark
 	// savedUserVars holds the session's user variables from before the statement's first assignment, or nil.
-	savedUserVars map[string]userVar
+	savedUserVars map[string]namedVar
 	// cleanup is set by a LOAD DATA whose transaction has more than one batch of rows.
 	cleanup *kvclient.Cleanup
 	// importing is nil unless the statement is IMPORT INTO.

@@ -73,7 +73,8 @@ func (f functions) FunctionLocks(name string) bool {
 
 // ProgramsAssign implements bind.FunctionWriters.
 func (f functions) ProgramsAssign(variable string) bool {
-	return slices.Contains(f.e.footprint().Assigned, variable)
+	variable = f.e.s.foldName(variable)
+	return slices.ContainsFunc(f.e.footprint().Assigned, func(name string) bool { return f.e.s.foldName(name) == variable })
 }
 
 // functionFootprint returns the footprint of the function with a qualified name.

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -46,6 +47,12 @@ func (f functions) SysVar(name string, global bool) (string, bool) {
 			return "", false
 		}
 	}
+	if name == bind.CurrentCollation {
+		return f.e.s.vars.At(sysvar.CollationConnection).Text, true
+	}
+	if name == "collation_connection" && !global && f.e.collation != "" {
+		return f.e.collation, true
+	}
 	if name == sysvar.ExchangeStores {
 		return strconv.Itoa(f.e.reads.ExchangeStores()), true
 	}
@@ -61,7 +68,7 @@ func (f functions) SysVar(name string, global bool) (string, bool) {
 
 // UserVar implements scalar.Vars; an unset variable is NULL.
 func (f functions) UserVar(name string) (datum.Datum, *tipb.FieldType) {
-	v := f.e.s.userVars[strings.ToLower(name)]
+	v := f.e.s.userVar(name)
 	return v.val, v.ft
 }
 

@@ -60,7 +60,11 @@ func isComment(text string, mode mysql.SQLMode) bool {
 
 // parseNode returns the syntax tree of text, using the session's character set.
 func (s *Session) parseNode(text string) (ast.StmtNode, error) {
-	return s.parser.parse(text, s.vars.Text("character_set_connection"), s.vars.At(sysvar.CollationConnection).Text)
+	connection := s.vars.Text("character_set_connection")
+	if err := s.checkDecodable(text, connection); err != nil {
+		return nil, err
+	}
+	return s.parser.parse(text, connection, s.vars.At(sysvar.CollationConnection).Text)
 }
 
 // sqlParser is a session's state of parsing.

@@ -36,9 +36,9 @@ func (src source) Logins() []infoschema.Logins {
 // UserVariables implements infoschema.Performance.
 func (src source) UserVariables() (connection uint64, values map[string]any) {
 	values = make(map[string]any)
-	for name, v := range src.e.s.userVars {
-		if values[name] = nil; !v.val.IsNull() {
-			values[name] = string(v.val.AppendText(nil, v.ft))
+	for _, v := range src.e.s.userVars {
+		if values[v.name] = nil; !v.val.IsNull() {
+			values[v.name] = string(v.val.AppendText(nil, v.ft))
 		}
 	}
 	return src.e.s.id, values

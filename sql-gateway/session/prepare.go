@@ -194,9 +194,10 @@ func (p *prepared) fill(st *statement, params []wire.Param) *statement {
 	return st
 }
 
-// forClient is fill for an execution by the client, who may have changed the current database since the preparation.
+// forClient is fill for an execution by the client, who may have changed the current database or SET NAMES since the preparation.
 func (p *prepared) forClient(st *statement, params []wire.Param) *statement {
 	p.fill(st, params)
+	st.collation = p.pinnedCollation()
 	switch p.node.(type) {
 	case *ast.UseStmt, *ast.DropDatabaseStmt: // these act on the session's current database
 	default:
@@ -213,7 +214,7 @@ func (p *prepared) Columns() []wire.Column { return p.columns }
 
 // Execute implements wire.Statement.
 func (p *prepared) Execute(ctx context.Context, params []wire.Param, w *wire.Writer) error {
-	p.s.paramsFromClient(params)
+	p.paramsFromClient(params)
 	for _, i := range p.limits {
 		// Clients without types of their own, such as JavaScript's, send numbers as text.
 		if params[i].Value.Kind() == datum.Bytes {
@@ -250,11 +251,11 @@ func (s *Session) resolve(st *statement) (*statement, error) {
 	params, using := make([]wire.Param, p.markers), make([]string, p.markers)
 	for i, x := range stmt.UsingVars {
 		using[i] = strings.ToLower(x.(*ast.VariableExpr).Name)
-		v := s.userVars[using[i]]
+		v := s.userVar(using[i])
 		if v.ft == nil {
 			v.ft = untypedNull
 		}
-		params[i] = wire.Param{Value: v.val, Type: v.ft}
+		params[i] = inCharsetOf(p.pinnedCollation(), wire.Param{Value: v.val, Type: v.ft})
 	}
 	if err := p.parse(); err != nil {
 		return st, err
@@ -265,7 +266,7 @@ func (s *Session) resolve(st *statement) (*statement, error) {
 }
 
 func (s *Session) findPrepared(name, command string) (*prepared, error) {
-	p := s.prepared[strings.ToLower(name)]
+	p := s.prepared[s.foldName(name)]
 	if p == nil {
 		return nil, mysql.NewErr(mysql.ErrUnknownStmtHandler, name, command)
 	}

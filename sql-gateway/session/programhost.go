@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/assign"
+	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
@@ -19,10 +20,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
@@ -253,7 +256,7 @@ func (h *programHost) Convert(_ context.Context, to *program.Variable, v interpr
 
 // UserVar implements interpreter.Host.
 func (h *programHost) UserVar(name string) interpreter.Value {
-	v := h.s.userVars[name]
+	v := h.s.userVar(name)
 	return interpreter.Value{Datum: v.val, Type: v.ft}
 }
 
@@ -264,6 +267,16 @@ func (h *programHost) SetUserVar(name string, v interpreter.Value) {
 		return
 	}
 	h.s.setUserVar(name, newUserVar(v.Datum, v.Type))
+}
+
+// ConditionText implements interpreter.Host. In MySQL mode, the text is utf8mb3.
+func (h *programHost) ConditionText(text string) interpreter.Value {
+	if h.s.vars.Compatibility() != compat.MySQL {
+		return interpreter.TextValue(text)
+	}
+	ft := scalar.FixedText(scalar.FromCondition, len(text))
+	held, _ := charset.Find(ft.Charset).AppendEncoded(nil, []byte(text))
+	return interpreter.Value{Datum: datum.NewBytes(held), Type: ft}
 }
 
 // Diagnose implements interpreter.Host. It returns false for errors that condition handlers must not catch, because they end the

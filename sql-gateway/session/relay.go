@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -41,7 +42,9 @@ func (s *Session) checkTextVariable(name, val string) error {
 
 // setUserVar assigns a user variable.
 func (s *Session) setUserVar(name string, v userVar) {
-	s.userVars[name] = v.after(s.userVars[name])
+	key := s.foldName(name)
+	old := s.userVars[key]
+	s.userVars[key] = namedVar{v.after(old.userVar), cmp.Or(old.name, name)}
 	s.stateChanges++
 }
 

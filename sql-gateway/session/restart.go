@@ -16,7 +16,7 @@ type restartPoint struct {
 	// resumes is set if an earlier part has run a function or assigned a variable. Only then are the other fields set.
 	resumes  bool
 	writes   transaction.Mark
-	userVars map[string]userVar
+	userVars map[string]namedVar
 }
 
 // setRestartPoint returns the transaction's savepoint at that point.

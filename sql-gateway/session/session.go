@@ -39,7 +39,7 @@ type Session struct {
 	db       string
 	vars     sysvar.Values
 	location *time.Location // parsed time_zone
-	userVars map[string]userVar
+	userVars map[string]namedVar
 	// userLocks lists the session's acquisitions in Gateway.UserLocks.
 	userLocks userlock.Journal
 	// undoLog undoes the changes of the session by the running statement's triggers and functions; see undoSideEffects.
@@ -130,7 +130,7 @@ func (s *Session) setDefaults() {
 	if s.conn != nil && s.conn.Has(mysql.ClientInteractive) {
 		s.vars.Set("wait_timeout", s.vars.Text("interactive_timeout"))
 	}
-	s.userVars = make(map[string]userVar)
+	s.userVars = make(map[string]namedVar)
 	s.prepared = make(map[string]*prepared)
 	s.setMode(s.vars.Text("sql_mode"))
 	s.location = sysvar.ZoneOrSystem(s.vars.Text("time_zone"))

@@ -52,6 +52,8 @@ type statement struct {
 	prepared bool
 	// db, if not nil, is the current database while the statement runs.
 	db *string
+	// collation, if not empty, replaces that of the connection in the expressions of the statement.
+	collation string
 }
 
 // newStatement wraps a syntax tree. It converts SELECT ... INTO, IMPORT INTO and table maintenance to the nodes that execute

@@ -17,6 +17,18 @@ type userVar struct {
 	ft  *tipb.FieldType
 }
 
+// namedVar is a user variable with the name of its first assignment.
+type namedVar struct {
+	userVar
+	name string
+}
+
+// foldName returns the key of a user variable or a prepared statement.
+func (s *Session) foldName(name string) string { return s.vars.Compatibility().FoldName(name) }
+
+// userVar returns the value of a user variable, which is NULL until it is assigned.
+func (s *Session) userVar(name string) userVar { return s.userVars[s.foldName(name)].userVar }
+
 // The types of JSON and temporal values, which a user variable stores as text.
 var (
 	jsonTextType = scalar.FixedText(scalar.FromJSON, column.UnspecifiedLength)

@@ -41,6 +41,8 @@ func TestMySQLMode(t *testing.T) {
 	t.Run("window counts", func(t *testing.T) { newSite(t, dsn, true).session(testWindowCounts) })
 	t.Run("stored expressions", func(t *testing.T) { newSite(t, dsn, true).session(testStoredExpressions) })
 	t.Run("binary data", func(t *testing.T) { newSite(t, dsn, true).session(testBinaryData) })
+	t.Run("binary round trips", func(t *testing.T) { newSite(t, dsn, true).session(testBinaryRoundTrips) })
+	t.Run("binary definitions", func(t *testing.T) { newSite(t, dsn, true).session(testBinaryDefinitions) })
 	t.Run("atomic loads", func(t *testing.T) { testAtomicLoads(t, newSite(t, dsn, true)) })
 }
 

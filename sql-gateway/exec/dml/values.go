@@ -13,7 +13,10 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // rowMaker makes complete rows of the values that a statement gives for some of the columns.
@@ -91,6 +94,9 @@ func (m *rowMaker) set(r []datum.Datum, col int, e ast.ExprNode) error {
 		return m.tg.requireDefault(f, e)
 	}
 	d, ok := convert.Literal(&f.Field, e)
+	if ok && m.readsAsBytes(&f.Field, e) {
+		return m.assign(r, col, d, scalar.BinaryType(len(d.Bytes())))
+	}
 	if ok {
 		return m.assign(r, col, d, nil)
 	}
@@ -107,6 +113,14 @@ func (m *rowMaker) set(r []datum.Datum, col int, e ast.ExprNode) error {
 		}
 	}
 	return m.setExpr(r, col, e)
+}
+
+// readsAsBytes reports whether e is a literal of a binary connection that must be decoded in the character set of f. Outside MySQL
+// mode, such a connection gets UTF-8, and so sends it back.
+func (m *rowMaker) readsAsBytes(f *convert.Field, e ast.ExprNode) bool {
+	v, ok := astutil.Unparen(e).(*driver.ValueExpr)
+	return ok && v.Kind() == driver.KindString && v.Type.GetCollate() == "binary" && f.Recodes() &&
+		scalar.ModeOf(m.tg.env.Plan.Vars) == compat.MySQL
 }
 
 func (m *rowMaker) setDefault(r []datum.Datum, col int, n *ast.DefaultExpr) error {

@@ -167,7 +167,7 @@ func (r *interpreter) applySignalItems(ctx context.Context, d *Diagnostic, items
 		if v.IsNull() {
 			return sqlerr.New(mysql.ErrWrongValueForVar, item.Name, "NULL")
 		}
-		text := v.text()
+		text := r.host.ConditionText(v.text()).text()
 		switch item.Name {
 		case "MESSAGE_TEXT":
 			d.Message = truncate(text, messageMax)

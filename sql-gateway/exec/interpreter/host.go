@@ -45,6 +45,8 @@ type Host interface {
 	// Diagnostics returns the conditions of the last statement, and SetDiagnostics replaces them.
 	Diagnostics() []Diagnostic
 	SetDiagnostics([]Diagnostic)
+	// ConditionText returns the value of an item of a condition, in the character set that conditions have.
+	ConditionText(text string) Value
 	// RowCount returns the value of ROW_COUNT(), and ResetRowCount sets it to 0.
 	RowCount() int64
 	ResetRowCount()

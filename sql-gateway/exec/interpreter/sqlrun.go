@@ -152,7 +152,7 @@ func (r *interpreter) diagnostics(ctx context.Context, g *program.Diagnostics) e
 		return nil
 	}
 	for _, item := range g.Items {
-		if err := r.assign(ctx, item.To, list[n-1].item(item.Name)); err != nil {
+		if err := r.assign(ctx, item.To, list[n-1].item(item.Name, r.host)); err != nil {
 			return err
 		}
 	}
@@ -163,20 +163,20 @@ func (r *interpreter) diagnostics(ctx context.Context, g *program.Diagnostics) e
 const codeNoStacked = 1887
 
 // item returns the named condition information item of d.
-func (d *Diagnostic) item(name string) Value {
+func (d *Diagnostic) item(name string, h Host) Value {
 	switch name {
 	case "RETURNED_SQLSTATE":
-		return textValue(d.State)
+		return h.ConditionText(d.State)
 	case "MYSQL_ERRNO":
 		return Value{Datum: datum.NewInt64(int64(d.Code)), Type: intType}
 	case "MESSAGE_TEXT":
-		return textValue(d.Message)
+		return h.ConditionText(d.Message)
 	case "CLASS_ORIGIN", "SUBCLASS_ORIGIN":
 		if d.Items[name] == "" {
-			return textValue("ISO 9075")
+			return h.ConditionText("ISO 9075")
 		}
 	}
-	return textValue(d.Items[name])
+	return h.ConditionText(d.Items[name])
 }
 
 var intType = newType(column.TypeLongLong, "binary", mysql.BinaryDefaultCollationID)
@@ -184,7 +184,8 @@ var intType = newType(column.TypeLongLong, "binary", mysql.BinaryDefaultCollatio
 // textType has no collation, and so gets the connection's from the binder.
 var textType = newType(column.TypeVarchar, mysql.DefaultCharset, 0)
 
-func textValue(s string) Value { return Value{Datum: datum.NewString(s), Type: textType} }
+// TextValue returns s as text of the connection.
+func TextValue(s string) Value { return Value{Datum: datum.NewString(s), Type: textType} }
 
 // text formats v as a string.
 func (v Value) text() string {

@@ -2,7 +2,6 @@ package load
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -13,6 +12,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -25,6 +25,7 @@ type loadAssigner struct {
 	builder *dml.RowBuilder
 	table   *dml.Table
 	input   *loadText
+	mode    compat.Mode
 	vars    []datum.Datum
 	names   []string             // of vars
 	text    scalar.TextCollation // of vars
@@ -50,6 +51,9 @@ type loadAssignment struct {
 	values  arrow.Array
 	isText  bool // of the session's character set
 }
+
+// nameOf returns the name that a user variable has in names.
+func (a *loadAssigner) nameOf(v *ast.VariableExpr) string { return "@" + a.mode.FoldName(v.Name) }
 
 // variable is the place of a user variable among those that fields go to. name is in lower case, and begins with @.
 func (a *loadAssigner) variable(name string) int {
@@ -137,7 +141,7 @@ func (a *loadAssigner) compile(table *dml.Table, builder *dml.RowBuilder, stmt *
 // followVariables makes s see what the statement assigns to the variables that its expression, node, reads.
 func (a *loadAssigner) followVariables(s *loadAssignment, node ast.ExprNode, stmt *ast.LoadDataStmt) error {
 	readsField := astutil.Contains(node, func(v *ast.VariableExpr) bool {
-		return !v.IsSystem && v.Value == nil && slices.Contains(a.names, "@"+strings.ToLower(v.Name))
+		return !v.IsSystem && v.Value == nil && slices.Contains(a.names, a.nameOf(v))
 	})
 	switch {
 	case !readsField && !bind.ReadsAssigned(node, stmt):
@@ -181,7 +185,7 @@ func (a *loadAssigner) copyOf(e ast.ExprNode) int {
 	switch v := e.(type) {
 	case *ast.VariableExpr:
 		if !v.IsSystem && v.Value == nil {
-			if i := slices.Index(a.names, "@"+strings.ToLower(v.Name)); i >= 0 && !a.inSession[i] {
+			if i := slices.Index(a.names, a.nameOf(v)); i >= 0 && !a.inSession[i] {
 				return i
 			}
 		}

@@ -115,6 +115,7 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, open f
 		env.Relax()
 	}
 	l := &loader{env: env, table: table, slab: make([]datum.Datum, 0, dml.ChunkRows*len(table.Fields))}
+	l.assign.mode = scalar.ModeOf(env.Plan.Vars)
 	columns, assigned := l.columns(table, stmt)
 	if keep {
 		l.keepStored(columns)
@@ -166,7 +167,7 @@ func (l *loader) columns(table *dml.Table, stmt *ast.LoadDataStmt) (named, assig
 	list, assigned := table.NamedColumns()
 	for field, i := range list {
 		if i < 0 {
-			name := "@" + strings.ToLower(stmt.ColumnsAndUserVars[field].UserVar.Name)
+			name := l.assign.nameOf(stmt.ColumnsAndUserVars[field].UserVar)
 			l.into = append(l.into, loadColumn{-1, l.assign.variable(name)})
 		} else {
 			l.into, named = append(l.into, loadColumn{column: i}), append(named, i)

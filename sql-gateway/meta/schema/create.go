@@ -179,6 +179,9 @@ func (b *tableBuilder) column(def *ast.ColumnDef) (*Column, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := b.recodeElements(name, typ); err != nil {
+		return nil, err
+	}
 	col := &Column{Name: name, Type: typ}
 	return col, b.columnOptions(col, def.Options)
 }

@@ -65,7 +65,10 @@ func (b *tableBuilder) setConstantDefault(col *Column, expr ast.ExprNode, lit li
 	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeJSON, column.TypeMySQLVector:
 		return setDefaultExpr(col, expr)
 	}
-	text := lit.textFor(col.Type)
+	text, ok := b.recode(lit.textFor(col.Type), expr, col.Type)
+	if !ok {
+		return NewError(mysql.ErrInvalidDefault, col.Name)
+	}
 	if isDate(col.Type.Tp) && lit.isZeroDate(b.session) {
 		text = zeroDate
 	}

@@ -44,6 +44,12 @@ func (b *builder) concatType(f *logical.AggFunc) (*tipb.FieldType, error) {
 		length = int(min(x.GroupConcatMaxLen, math.MaxInt32))
 	}
 	ft := b.TextType(length, values...)
+	for i, arg := range f.Args {
+		var err error
+		if f.Args[i], err = b.Recoded(arg, ft); err != nil {
+			return nil, err
+		}
+	}
 	switch size := scalar.ByteLen(ft); {
 	case length <= maxConcatVarchar:
 	case size < 1<<16:

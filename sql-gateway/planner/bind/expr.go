@@ -249,7 +249,7 @@ func (b *builder) param(p *test_driver.ParamMarkerExpr) (*scalar.Expr, error) {
 	switch at := b.ctx.places[p.Order]; {
 	case at.ft != nil && !at.assigned:
 		return b.inPlace(e, at)
-	case at.forwarded && b.fixesTypes && !b.ctx.DeclaresColumns: // a new column must hold other bytes too
+	case at.forwarded && (b.fixesTypes || at.aggregated) && !b.ctx.DeclaresColumns: // a new column must hold other bytes too
 		return b.ForwardedMarker(e), nil
 	case b.ctx.Markers == scalar.ClientMarkers:
 		return b.anyValue(e, parameterLength)

@@ -275,7 +275,7 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 		}
 	case scalar.EvalTime, scalar.EvalDuration:
 		if scalar.EvalOf(ft) == scalar.EvalDuration {
-			e = c.b.MarkerAsDate(e)
+			e = c.b.MarkerAsClock(e)
 		}
 		ft.Decimal = max(ft.Decimal, 0)
 		if ft.Decimal > scalar.MaxFsp {

@@ -164,6 +164,9 @@ func (s *search) parse(n *ast.MatchAgainst) (q fulltext.Query, err error) {
 	if err != nil {
 		return q, err
 	}
+	if against, err = s.b.Recoded(against, s.columns[0].Type); err != nil {
+		return q, err
+	}
 	if !against.IsConst() {
 		return q, sqlerr.New(mysql.ErrWrongArguments, "AGAINST")
 	}

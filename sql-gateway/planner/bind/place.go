@@ -29,6 +29,8 @@ type place struct {
 	assigned bool
 	// forwarded is set if the parameter becomes a column of a query, or goes into a function of several rows. ft is nil.
 	forwarded bool
+	// aggregated is set in the second case, in which the column that receives the result does not decide the type.
+	aggregated bool
 	// keepsDecimal is set where MySQL rounds a decimal to a DOUBLE or not, depending on the other parameters of the statement.
 	keepsDecimal bool
 	// operand is set in arithmetic, where ft is the type of the other operand or of the result.
@@ -78,16 +80,23 @@ func (c *Context) passPlace(node ast.ExprNode, p place) {
 }
 
 // forward declares that the value of node is passed on as it is, if node is untyped and has no other place.
-func (c *Context) forward(node ast.ExprNode) {
+func (c *Context) forward(node ast.ExprNode) { c.forwardTo(node, place{forwarded: true}) }
+
+// aggregate is forward for the argument of a function of several rows.
+func (c *Context) aggregate(node ast.ExprNode) {
+	c.forwardTo(node, place{forwarded: true, aggregated: true})
+}
+
+func (c *Context) forwardTo(node ast.ExprNode, p place) {
 	if m, ok := node.(*test_driver.ParamMarkerExpr); ok && c.places[m.Order].ft == nil {
-		c.setPlace(m, place{forwarded: true})
+		c.setPlace(m, p)
 	}
 	if !c.isUntyped(node) {
 		return
 	}
 	if operands, numeric := typeSources(node); !numeric {
 		for _, operand := range operands {
-			c.forward(operand)
+			c.forwardTo(operand, p)
 		}
 	}
 }
@@ -98,7 +107,7 @@ func (b *builder) placeAggregated(function tipb.ExprType, args []ast.ExprNode) {
 		switch {
 		case !b.ctx.isUntyped(arg):
 		case returnsArgument(function) || function == tipb.ExprType_GroupConcat:
-			b.ctx.forward(arg)
+			b.ctx.aggregate(arg)
 		case (function == tipb.ExprType_Sum || function == tipb.ExprType_Avg) && b.InMySQLMode():
 			b.ctx.passPlace(arg, place{ft: scalar.RealType(), keepsDecimal: true})
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -38,7 +39,7 @@ func bindToFixpoint[T any](ctx *Context, root ast.Node, bind func(b *builder) (T
 	}
 }
 
-// isAssigned reports whether the statement assigns a variable.
+// isAssigned reports whether the statement assigns a variable. name is a useKey or insertIDVar.
 func (v *userVars) isAssigned(name string) bool { return v.find().writes[name] > 0 }
 
 // find returns what the statement assigns.
@@ -54,6 +55,12 @@ const insertIDVar = "LAST_INSERT_ID"
 
 // variableUses counts the reads and assignments of each user variable, and of insertIDVar.
 type variableUses struct{ reads, writes map[string]int }
+
+// useKey is the key of a user variable in variableUses. Names that are equal in any mode count as one, which is always safe.
+func useKey(name string) string { return compat.MySQL.FoldName(name) }
+
+// typeKey is the key of a user variable in userVars.types.
+func (b *builder) typeKey(name string) string { return scalar.ModeOf(b.ctx.Vars).FoldName(name) }
 
 func usesOf(n ast.Node) *variableUses {
 	u := new(variableUses)
@@ -78,7 +85,7 @@ func ReadsAssigned(part, stmt ast.Node) bool {
 }
 
 // AssignsVariable reports whether n assigns the user variable with the given name in lower case.
-func AssignsVariable(n ast.Node, name string) bool { return usesOf(n).writes[name] > 0 }
+func AssignsVariable(n ast.Node, name string) bool { return usesOf(n).writes[useKey(name)] > 0 }
 
 func (u *variableUses) add(name string, assigns bool) {
 	counts := &u.reads
@@ -95,7 +102,7 @@ func (u *variableUses) visit(n ast.Node) {
 	switch n := n.(type) {
 	case *ast.VariableExpr:
 		if !n.IsSystem {
-			u.add(varName(n), n.Value != nil)
+			u.add(useKey(n.Name), n.Value != nil)
 		}
 	case *ast.FuncCallExpr:
 		if n.FnName.L == ast.LastInsertId {
@@ -106,7 +113,7 @@ func (u *variableUses) visit(n ast.Node) {
 
 // varType returns the type inferred so far for a variable that the statement assigns.
 func (b *builder) varType(name string) *tipb.FieldType {
-	if ft := b.vars.types[name]; ft != nil {
+	if ft := b.vars.types[b.typeKey(name)]; ft != nil {
 		return ft
 	}
 	ft := scalar.IntType() // NULL fits into every type
@@ -116,7 +123,7 @@ func (b *builder) varType(name string) *tipb.FieldType {
 	if b.vars.types == nil {
 		b.vars.types = map[string]*tipb.FieldType{}
 	}
-	b.vars.types[name] = ft
+	b.vars.types[b.typeKey(name)] = ft
 	return ft
 }
 
@@ -143,7 +150,7 @@ func (b *builder) varClass(ft *tipb.FieldType) *tipb.FieldType {
 func (c *clause) assign(name string, e *scalar.Expr) (*scalar.Expr, error) {
 	was := c.b.varType(name)
 	if wide := wider(was, c.b.varClass(e.Type)); wide != was {
-		c.b.vars.types[name], c.b.vars.widened = wide, true
+		c.b.vars.types[c.b.typeKey(name)], c.b.vars.widened = wide, true
 	}
 	exact := c.b.ExactQuotient(e)
 	set, err := c.b.AssignVar(name, exact)

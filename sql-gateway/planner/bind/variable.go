@@ -27,7 +27,7 @@ func (c *clause) userVariable(n *ast.VariableExpr) (*scalar.Expr, error) {
 			return nil, err
 		}
 		return c.assign(name, e)
-	case c.b.vars.isAssigned(name):
+	case c.b.vars.isAssigned(useKey(name)):
 		return c.b.ReadVar(name, c.b.varType(name))
 	case c.where == "field list" && c.b.programsAssign(name): // in conditions it stays a constant, which an index can look up
 		if val, _ := c.b.ctx.Vars.UserVar(name); val.IsNull() {
@@ -85,6 +85,10 @@ func (c *clause) buildItem(node ast.ExprNode) (*scalar.Expr, error) {
 	return e, nil
 }
 
+// CurrentCollation is the name under which a session reports the value of @@collation_connection. Under the variable's own name, it
+// reports the collation of the statement, which may have been prepared with another.
+const CurrentCollation = "current collation_connection"
+
 func (c *clause) variable(n *ast.VariableExpr) (*scalar.Expr, error) {
 	if !n.IsSystem {
 		return c.userVariable(n)
@@ -93,6 +97,11 @@ func (c *clause) variable(n *ast.VariableExpr) (*scalar.Expr, error) {
 	text, ok := c.b.ctx.Vars.SysVar(name, n.IsGlobal)
 	if !ok {
 		return nil, sqlerr.New(mysql.ErrUnknownSystemVariable, n.Name)
+	}
+	if name == "collation_connection" && !n.IsGlobal {
+		if current, ok := c.b.ctx.Vars.SysVar(CurrentCollation, false); ok {
+			text = current
+		}
 	}
 	if name == "character_set_results" && text == "" {
 		return scalar.NullConst(), nil

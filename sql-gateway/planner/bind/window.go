@@ -158,7 +158,7 @@ func (c *clause) windowCall(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) 
 		c.b.ctx.place(n.Args[at], scalar.IntType())
 	}
 	if len(n.Args) > 0 {
-		c.b.ctx.forward(n.Args[0])
+		c.b.ctx.aggregate(n.Args[0])
 	}
 	if len(n.Args) == 3 { // the value and the default of LEAD and LAG share a type
 		if f.Args, err = c.buildPeers([]ast.ExprNode{n.Args[1], n.Args[0], n.Args[2]}, 1, peers{chosen: true}); err == nil {

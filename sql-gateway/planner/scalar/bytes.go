@@ -80,6 +80,14 @@ func (b *Builder) inCharset(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	return e, nil
 }
 
+// Recoded is inCharset for a string that is mixed with others outside of a function call. It applies only in MySQL mode.
+func (b *Builder) Recoded(e *Expr, ft *tipb.FieldType) (*Expr, error) {
+	if IsBinaryString(e.Type) == IsBinaryString(ft) || !b.InMySQLMode() {
+		return e, nil
+	}
+	return b.inCharset(e, ft)
+}
+
 // commonCharsetFuncs are the functions whose string arguments are converted to one character set.
 var commonCharsetFuncs = map[string]bool{
 	"concat": true, "concat_ws": true, "replace": true, "substring_index": true, "lpad": true, "rpad": true, "insert_func": true,

@@ -200,7 +200,7 @@ func (b *Builder) Compare(op CmpOp, l, r *Expr) (*Expr, error) {
 	if names := namesOfNumbers(op, l, r); names != nil {
 		return b.InList(l, names)
 	}
-	if l.Type.Tp == column.TypeYear {
+	if b.takesShortYears(l) {
 		r = yearConst(r)
 	}
 	if r.IsConst() && isTimeText(r.Type) && EvalOf(l.Type) == EvalInt { // an index on l remains usable

@@ -40,7 +40,7 @@ func timeFunctions() map[string]fnDef {
 		"period_add":  fixed("ii", tipb.ScalarFuncSig_PeriodAdd, IntType), "period_diff": fixed("ii", tipb.ScalarFuncSig_PeriodDiff, IntType),
 		"convert_tz": {"tss", convertTZ},
 		"time": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
-			return b.As(b.MarkerAsDate(a[0]), EvalDuration)
+			return b.As(b.MarkerAsClock(a[0]), EvalDuration)
 		}},
 		"timestamp": {"t?u", func(b *Builder, name string, a []*Expr) (*Expr, error) {
 			ft := TimeType(column.TypeDatetime, FspOf(a[0].Type))
@@ -187,11 +187,8 @@ func unixTimestamp(b *Builder, name string, a []*Expr) (*Expr, error) {
 // strToDate gives a DATE, TIME or DATETIME by what is in the format.
 func strToDate(b *Builder, name string, a []*Expr) (*Expr, error) {
 	date, clock, micros := true, true, true
-	if a[1].IsConst() && !a[1].IsNull() {
+	if a[1].IsConst() && !a[1].IsNull() && !b.hasWidestType(a[1]) {
 		date, clock, micros = formatParts(string(a[1].Value().Bytes()))
-	}
-	if date && b.hasWidestType(a[1]) {
-		clock, micros = true, true
 	}
 	fsp := 0
 	if micros {

@@ -131,8 +131,10 @@ func (b *Builder) convertAndMake(d fnDef, name string, args []*Expr) (*Expr, err
 				return nil, err
 			}
 		}
-		if l == 'u' && i == 0 {
+		if name == ast.TimeToSec {
 			args[i] = b.MarkerAsDate(args[i])
+		} else if l == 'u' && i == 0 {
+			args[i] = b.MarkerAsClock(args[i])
 		}
 		if l == 's' && !strings.HasPrefix(name, "json_") && !(i == 0 && keepsBytes(name, args[0])) {
 			var err error

@@ -43,6 +43,9 @@ func (b *Builder) markerConst(kind MarkerKind, d datum.Datum, ft *tipb.FieldType
 		e.openScale = true
 	case kind == ClientMarkers && d.Kind() == datum.Bytes && !IsBinaryString(e.Type):
 		like := b.CollationOf(FromConnection).Type
+		if IsBinaryString(like) && isTranscoded(e.Type) && b.InMySQLMode() {
+			break // d is not the bytes of this text
+		}
 		if like.Charset == e.Type.Charset || charset.Find(like.Charset).Has(d.Bytes()) { // a variable may have other characters
 			e.Type.Collate, e.Type.Charset = like.Collate, like.Charset // ConstOf has made the type
 		}
@@ -86,7 +89,11 @@ func (b *Builder) UserVariable(d datum.Datum, ft *tipb.FieldType) *Expr {
 	if d.IsNull() && ft != nil && holds(ft, d) {
 		return declaredConst(d, ft)
 	}
-	return b.ConstOf(d, ft)
+	e := b.ConstOf(d, ft)
+	if d.Kind() == datum.Bytes && IsBinaryString(e.Type) && !isVector(e) && !isGeometry(e) && b.InMySQLMode() {
+		e.Type.Tp = column.TypeMedBlob // JSON records this; ConstOf has made the type
+	}
+	return e
 }
 
 // isPlainNull reports whether e is a NULL whose type does not matter. That of a variable does.
@@ -140,6 +147,9 @@ func (b *Builder) convertMarker(e *Expr, place *tipb.FieldType) (*Expr, error) {
 	switch {
 	case IsBinaryString(place) && e.isStringMarker() && !column.IsVector(place) && !column.IsGeometry(place):
 		return TextCollation{Coercion: e.Coercion, Yields: true}.Apply(markerAsBytes(e)), nil // see MarkerAsText
+	case class == EvalString && !IsBinaryString(place) && e.isStringMarker() && IsBinaryString(e.Type) &&
+		IsBinaryString(b.ConnType) && b.InMySQLMode():
+		return WithCoercion(e, b.CollationOf(FromNumber).Coercion), nil // it takes the collation even of a constant
 	case class == EvalString && EvalOf(e.Type) == EvalString && e.Type.Charset == place.Charset:
 		return recollate(e, place), nil // FIELD compares in the collation of its first argument
 	case class == EvalString || class == EvalJSON || place.Tp == column.TypeNull:
@@ -190,7 +200,7 @@ func (b *Builder) numberAsTime(e *Expr, place *tipb.FieldType) (t *Expr, err err
 		return b.As(e, EvalDuration)
 	case e.Is(isZero):
 		return e, nil
-	case place.Tp == column.TypeDate && e.Is(isShort):
+	case (place.Tp == column.TypeDate || b.InMySQLMode()) && e.Is(isShort):
 		t, err = b.CastTo(e, dateOnly())
 	default:
 		t, err = b.As(e, EvalTime)

@@ -2,6 +2,7 @@ package scalar
 
 import (
 	"bytes"
+	"regexp"
 	"unicode"
 	"unicode/utf8"
 
@@ -104,3 +105,19 @@ func (b *Builder) MarkerAsDate(e *Expr) *Expr {
 	e.fixParameters() // another text may be a date
 	return e
 }
+
+// MarkerAsClock is MarkerAsDate for a function that returns the time of day, or a part of it. In MySQL mode, it also takes a number of
+// eight digits for a date, which is too long for a TIME.
+func (b *Builder) MarkerAsClock(e *Expr) *Expr {
+	if !e.isClientMarker() || e.IsNull() || !IsNumeric(e.Type) || !b.InMySQLMode() ||
+		!e.Is(func(d datum.Datum) bool { return eightDigits.Match(d.AppendText(nil, e.Type)) }) {
+		return b.MarkerAsDate(e)
+	}
+	if date, err := b.CastTo(e, dateOnly()); err == nil && date.IsConst() {
+		return date
+	}
+	e.fixParameters() // another number may be a date
+	return e
+}
+
+var eightDigits = regexp.MustCompile(`^\d{8}$`)

@@ -37,6 +37,8 @@ const (
 	FromJSONTable
 	// FromTimeVariable is a time that a user variable holds.
 	FromTimeVariable
+	// FromCondition is an item of GET DIAGNOSTICS in MySQL mode.
+	FromCondition
 	// FromFile is a field that LOAD DATA assigns to a user variable.
 	FromFile
 	// FromConflict is made of strings whose collations conflict; see coercionNone.
@@ -44,7 +46,7 @@ const (
 )
 
 // TextSettings are what the collation of text may depend on. The zero value suffices for the origins that depend on nothing:
-// FromJSON, FromTimeVariable and FromConflict.
+// FromJSON, FromTimeVariable, FromCondition and FromConflict.
 type TextSettings struct {
 	Connection *tipb.FieldType
 	Vars       Vars // may be nil
@@ -70,6 +72,7 @@ var (
 const (
 	collateUTF8General = 45 // utf8mb4_general_ci
 	collateUTF8        = 46 // utf8mb4_bin
+	collateSystem      = 33 // utf8mb3_general_ci
 	systemCharset      = "utf8"
 )
 
@@ -97,6 +100,8 @@ func CollationOf(origin Origin, set string, s TextSettings) (TextCollation, erro
 		return TextCollation{Type: s.Connection, Coercion: 2}, nil
 	case FromTimeVariable: // MySQL has latin1_swedish_ci, which also ignores case
 		return TextCollation{Type: caselessText, Coercion: 2, Yields: true}, nil
+	case FromCondition:
+		return TextCollation{Type: &tipb.FieldType{Collate: -collateSystem, Charset: systemCharset}, Coercion: 2}, nil
 	case FromFile:
 		return s.ofFile(set)
 	case FromConflict:

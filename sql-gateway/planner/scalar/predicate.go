@@ -30,7 +30,7 @@ func (b *Builder) InList(e *Expr, list []*Expr) (*Expr, error) {
 	if names := namesOfList(e, list); names != nil {
 		return b.InList(e, names)
 	}
-	if e.Type.Tp == column.TypeYear {
+	if b.takesShortYears(e) {
 		list = slices.Clone(list)
 		for i, x := range list {
 			list[i] = yearConst(x)

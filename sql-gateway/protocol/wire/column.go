@@ -34,6 +34,7 @@ type textForm struct {
 	collation    uint16 // 0: each column's own
 	bytesPerChar int64
 	set          *charset.Charset // nil: UTF-8, as text is held
+	ownSets      bool             // each column is sent in its own character set
 }
 
 // textForm asks the session for the form of results.
@@ -41,6 +42,9 @@ func (c *Conn) textForm() textForm {
 	f := textForm{collation: c.session.ResultCollation(), bytesPerChar: bytesPerChar}
 	switch f.collation {
 	case 0:
+		return f
+	case binaryCollation:
+		f.bytesPerChar, f.ownSets = 1, c.session.ResultsInOwnCharsets()
 		return f
 	case c.text.collation:
 		return c.text
@@ -53,6 +57,17 @@ func (c *Conn) textForm() textForm {
 	}
 	c.text = f
 	return f
+}
+
+// setOf returns the character set to which values of a type are converted, or nil if they are sent as they are held.
+func (f textForm) setOf(ft *tipb.FieldType) *charset.Charset {
+	if !f.ownSets {
+		return f.set
+	}
+	if set := charset.Find(ft.Charset); set != nil && !set.Native() {
+		return set
+	}
+	return nil
 }
 
 // name is a name as the client gets it.

@@ -62,6 +62,8 @@ type Session interface {
 	MaxPacket() int
 	// ResultCollation is the MySQL id of the collation that text in results is described with; 0: each column's own.
 	ResultCollation() uint16
+	// ResultsInOwnCharsets reports whether binary results have text in the character sets of their columns, instead of UTF-8.
+	ResultsInOwnCharsets() bool
 	// VectorsAsText reports whether results have the text of vectors instead of their bytes.
 	VectorsAsText() bool
 	// Location is the time zone that a time with an offset is brought to.

@@ -289,3 +289,5 @@ func typeOf(tp int32) *tipb.FieldType {
 	}
 	return ft
 }
+
+func (*fakeSession) ResultsInOwnCharsets() bool { return false }

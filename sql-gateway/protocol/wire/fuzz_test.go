@@ -90,7 +90,7 @@ func BenchmarkRows(b *testing.B) {
 		}
 		batch.Cols = append(batch.Cols, builder.Array())
 	}
-	r := newRowEncoder(picked, false, nil)
+	r := newRowEncoder(picked, false, textForm{})
 	var out []byte
 	b.ReportAllocs()
 	for b.Loop() {

@@ -26,20 +26,20 @@ import (
 // is then a switch per value that appends to the one output buffer and allocates nothing.
 type rowEncoder struct {
 	binary bool
-	set    *charset.Charset // of text; nil: as it is held
-	text   []byte           // a value that is to be converted
+	form   textForm
+	text   []byte // a value that is to be converted
 	types  []*tipb.FieldType
 	cols   []columnEncoder
 	err    error
 }
 
-func newRowEncoder(cols []Column, binary bool, set *charset.Charset) rowEncoder {
-	r := rowEncoder{binary: binary, set: set, types: make([]*tipb.FieldType, len(cols)), cols: make([]columnEncoder, len(cols))}
+func newRowEncoder(cols []Column, binary bool, text textForm) rowEncoder {
+	r := rowEncoder{binary: binary, form: text, types: make([]*tipb.FieldType, len(cols)), cols: make([]columnEncoder, len(cols))}
 	for i := range cols {
 		ft := cols[i].Type
 		r.types[i] = ft
 		r.cols[i].init(ft)
-		if set != nil && isText(ft) {
+		if r.cols[i].set = text.setOf(ft); r.cols[i].set != nil && isText(ft) {
 			r.cols[i].held, r.cols[i].form = r.cols[i].form, formConverted
 		}
 	}
@@ -47,8 +47,8 @@ func newRowEncoder(cols []Column, binary bool, set *charset.Charset) rowEncoder 
 }
 
 // suits reports whether the encoder is one for a result: that of the statement before, executed again.
-func (r *rowEncoder) suits(cols []Column, binary bool, set *charset.Charset) bool {
-	if r.binary != binary || r.set != set || len(r.types) != len(cols) {
+func (r *rowEncoder) suits(cols []Column, binary bool, text textForm) bool {
+	if r.binary != binary || r.form != text || len(r.types) != len(cols) {
 		return false
 	}
 	for i := range cols {
@@ -98,6 +98,7 @@ type columnEncoder struct {
 	pad   int  // width that ZEROFILL pads a number to, or those of a YEAR
 	nulls []byte
 	ft    *tipb.FieldType
+	set   *charset.Charset // of formConverted
 
 	i64  []int64
 	u64  []uint64
@@ -281,7 +282,7 @@ func (r *rowEncoder) appendText(dst []byte, c *columnEncoder, row int) []byte {
 	return sealText(dst, at)
 }
 
-// appendConverted appends a value in the client's character set.
+// appendConverted appends a value in the character set that the client expects.
 func (r *rowEncoder) appendConverted(dst []byte, c *columnEncoder, row int) []byte {
 	switch c.held {
 	case formEnum:
@@ -299,7 +300,7 @@ func (r *rowEncoder) appendConverted(dst []byte, c *columnEncoder, row int) []by
 		r.text = append(r.text[:0], c.data[c.ends[row]:c.ends[row+1]]...)
 	}
 	at := len(dst)
-	dst, _ = r.set.AppendEncoded(append(dst, 0), r.text)
+	dst, _ = c.set.AppendEncoded(append(dst, 0), r.text)
 	return sealText(dst, at)
 }
 

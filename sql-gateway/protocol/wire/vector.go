@@ -36,7 +36,7 @@ func (r *rowEncoder) setVectorForm(asText bool) {
 		case c.typ != column.TypeMySQLVector:
 		case !asText:
 			c.form = formBytes
-		case r.set != nil:
+		case c.set != nil:
 			c.form, c.held = formConverted, formVectorText
 		default:
 			c.form = formVectorText

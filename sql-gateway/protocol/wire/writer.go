@@ -104,8 +104,8 @@ func (w *Writer) Columns(cols []Column) error {
 	if w.c.hello.attrs[exactFloatsAttribute] == "1" {
 		cols = withExactFloats(cols)
 	}
-	if set := w.c.textForm().set; !w.c.encoder.suits(cols, w.binary, set) {
-		w.c.encoder = newRowEncoder(cols, w.binary, set)
+	if text := w.c.textForm(); !w.c.encoder.suits(cols, w.binary, text) {
+		w.c.encoder = newRowEncoder(cols, w.binary, text)
 	}
 	w.c.encoder.setVectorForm(w.c.session.VectorsAsText())
 	if w.cursorOf != nil {

@@ -1,0 +1,54 @@
+package schema
+
+import (
+	"slices"
+	"unicode/utf8"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/charset"
+)
+
+// Bytes in a definition are text in the character set of their column. The exception is a plain string of a binary connection that
+// is valid UTF-8: SHOW CREATE TABLE sends that to such a connection, and a dump must restore it.
+
+// recode converts text, the value of the literal node, to the form in which a column of type ft holds it. ok is false if the bytes
+// are not valid in their character set.
+func (b *tableBuilder) recode(text string, node ast.ExprNode, ft *tipb.FieldType) (_ string, ok bool) {
+	v, ok := node.(*driver.ValueExpr)
+	if !ok || !b.session.Recodes || !isString(ft.Tp) || v.Kind() != driver.KindString && v.Kind() != driver.KindBinaryLiteral {
+		return text, true
+	}
+	from, out := charset.Find(v.Type.GetCharset()), []byte(text)
+	isRaw := v.Type.GetFlag()&mysql.UnderScoreCharsetFlag != 0 || v.Kind() == driver.KindBinaryLiteral || !utf8.Valid(out)
+	switch {
+	case from == nil:
+	case !isRaw && !HasCollation(ft) && !from.Native():
+		out, ok = from.AppendEncoded(nil, out)
+	case !isRaw || !HasCollation(ft):
+	case from.Name == binaryCharset:
+		out, ok = charset.Find(ft.Charset).AppendDecoded(nil, out)
+	default:
+		out, ok = from.AppendDecoded(nil, out)
+	}
+	return string(out), ok
+}
+
+// recodeElements decodes the elements of an ENUM or SET in its character set, unless all are UTF-8.
+func (b *tableBuilder) recodeElements(name string, ft *tipb.FieldType) error {
+	if !b.session.Recodes || !slices.ContainsFunc(ft.Elems, func(s string) bool { return !utf8.ValidString(s) }) {
+		return nil
+	}
+	ft.Elems = slices.Clone(ft.Elems)
+	for i, element := range ft.Elems {
+		text, ok := charset.Find(ft.Charset).AppendDecoded(nil, []byte(element))
+		if !ok {
+			return NewError(mysql.ErrInvalidCharacterString, ft.Charset, text)
+		}
+		ft.Elems[i] = string(text)
+	}
+	return checkElems(name, ft)
+}
