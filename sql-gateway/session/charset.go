@@ -90,7 +90,7 @@ func (s *Session) fromClient(text string) string {
 	return text
 }
 
-// checkDecodable refuses a statement whose literals MySQL would read in another encoding than its names. That happens if only one of
+// checkDecodable refuses a statement whose literals MySQL would read in another encoding than its names. It does if only one of
 // the client's and the connection's character sets is binary, and the other is not UTF-8.
 func (s *Session) checkDecodable(text, connection string) error {
 	client := s.vars.At(sysvar.CharacterSetClient).Text
@@ -98,7 +98,7 @@ func (s *Session) checkDecodable(text, connection string) error {
 		s.vars.Compatibility() != compat.MySQL || syntax.IsASCII(text) {
 		return nil
 	}
-	return sqlerr.NotSupported("non-ASCII text with character_set_client = %s and character_set_connection = %s", client, connection)
+	return sqlerr.NotSupported("non-ASCII text with character_set_client = %s, character_set_connection = %s", client, connection)
 }
 
 // paramsFromClient converts the text parameters of a prepared statement to UTF-8, in place. Their types get the character set of
@@ -124,7 +124,7 @@ func (p *prepared) paramsFromClient(params []wire.Param) {
 	}
 }
 
-// pinnedCollation returns the connection's collation at the time of preparation, which the statement keeps in MySQL mode. Otherwise
+// pinnedCollation returns the connection's collation at preparation, which the statement keeps in MySQL mode. Otherwise
 // it returns "".
 func (p *prepared) pinnedCollation() string {
 	if p.s.vars.Compatibility() != compat.MySQL {

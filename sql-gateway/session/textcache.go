@@ -101,7 +101,7 @@ func (c *textCache) add(form string, p *prepared, limit int) {
 // That is the case if the parser fails or warns, or if the number of markers differs from the number of literals.
 func (s *Session) prepareForm(form, text string, literals int) *prepared {
 	uncacheable := &prepared{markers: -1}
-	if settings := s.parseSettings(); !strings.HasPrefix(settings.charset, "utf8") || !strings.HasPrefix(settings.collation, "utf8") {
+	if p := s.parseSettings(); !strings.HasPrefix(p.charset, "utf8") || !strings.HasPrefix(p.collation, "utf8") {
 		return uncacheable
 	}
 	node, err := s.parseNode(form)

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/tests/testcluster"
 )
 
-// testBinaryRoundTrips reads the bytes of each column with SET NAMES binary, and writes them back in all the ways of dump programs.
+// testBinaryRoundTrips reads the bytes of each column with SET NAMES binary, and writes them back as dump programs do.
 func testBinaryRoundTrips(c *client) {
 	for column, raw := range map[string]string{
 		"CHAR(1) CHARSET latin1": "\xe9", "TEXT CHARSET gbk": "\xa8\xa6", "CHAR(1) CHARSET utf16": "\x00\xe9",

@@ -20,7 +20,7 @@ var nameCollator = sync.OnceValue(func() value.Collator {
 	return c
 })
 
-// FoldName returns the form in which the names of variables and of prepared statements are compared. It has lower case, and in MySQL
+// FoldName returns the form in which the names of variables and prepared statements are compared. It has lower case, and in MySQL
 // mode no accents.
 func (m Mode) FoldName(name string) string {
 	return strings.Map(func(r rune) rune {

@@ -85,7 +85,7 @@ func (c *clause) buildItem(node ast.ExprNode) (*scalar.Expr, error) {
 	return e, nil
 }
 
-// CurrentCollation is the name under which a session reports the value of @@collation_connection. Under the variable's own name, it
+// CurrentCollation is the name under which a session reports @@collation_connection. Under the variable's own name, it
 // reports the collation of the statement, which may have been prepared with another.
 const CurrentCollation = "current collation_connection"
 

@@ -106,7 +106,7 @@ func (b *Builder) MarkerAsDate(e *Expr) *Expr {
 	return e
 }
 
-// MarkerAsClock is MarkerAsDate for a function that returns the time of day, or a part of it. In MySQL mode, it also takes a number of
+// MarkerAsClock is MarkerAsDate for a function that returns parts of the time of day. In MySQL mode, it also takes a number of
 // eight digits for a date, which is too long for a TIME.
 func (b *Builder) MarkerAsClock(e *Expr) *Expr {
 	if !e.isClientMarker() || e.IsNull() || !IsNumeric(e.Type) || !b.InMySQLMode() ||

@@ -61,7 +61,7 @@ func (b *Builder) factorOfYear(e, other *Expr) *Expr {
 	return WithNotNull(Const(datum.NewUint64(uint64(e.Value().Int64())), UintType()))
 }
 
-// takesShortYears reports whether a constant of two digits that is compared with e is a year. In MySQL, it is only beside a column.
+// takesShortYears reports whether a two-digit constant that is compared with e is a year. In MySQL, it is only beside a column.
 func (b *Builder) takesShortYears(e *Expr) bool {
 	return e.Type.Tp == column.TypeYear && (e.IsCol() || !b.InMySQLMode())
 }
