@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/feature"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -47,13 +46,9 @@ func compile(h *program.Header, o *schema.Origin, columns []*program.Variable, f
 		return nil, err
 	}
 	connection, _, _ := strings.Cut(o.Collate, "_") // literals have this character set, and not the client's
-	var fold func(string) string
-	if o.MySQLCollations {
-		fold = compat.MySQL.FoldName
-	}
 	parser := &dialect.Parser{Mode: mode, Charset: cmp.Or(connection, o.Charset), Collation: o.Collate, Features: features}
 	return program.Compile(h, program.Options{
-		Mode: mode, FoldName: fold, Columns: columns,
+		Mode: mode, Columns: columns,
 		Parse:       parser.Parse,
 		IsSystem:    func(name string) bool { _, known := sysvar.Lookup(strings.ToLower(name)); return known },
 		ResolveType: o.VariableType,

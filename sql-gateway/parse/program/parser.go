@@ -21,8 +21,6 @@ type Options struct {
 	Columns []*Variable
 	// IsSystem reports whether name is a system variable.
 	IsSystem func(name string) bool
-	// FoldName, if not nil, maps the spellings of a declared name to one.
-	FoldName func(name string) string
 }
 
 // parser is a recursive-descent parser for stored programs.

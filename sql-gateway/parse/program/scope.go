@@ -45,17 +45,10 @@ func (s *scope) hasLabel(label string, loops bool) bool {
 // nameOf is the lower-case name of a T. Variables, cursors and conditions have separate names.
 type nameOf[T any] string
 
-// foldedNameOf is the result of Options.FoldName. It yields to a nameOf in its scope, because existing programs may declare both
-// spellings.
-type foldedNameOf[T any] string
-
 // define declares a name in the current scope. If that has it already, the parser fails with the code duplicate.
 func define[T any](p *parser, name string, meaning T, duplicate uint16) {
 	if !p.scope.add(nameOf[T](strings.ToLower(name)), meaning) {
 		p.Fail(sqlerr.New(duplicate, name))
-	}
-	if p.FoldName != nil {
-		p.scope.add(foldedNameOf[T](p.FoldName(name)), meaning)
 	}
 }
 
@@ -74,9 +67,6 @@ func lookUp[T any](p *parser, name string) (meaning T) {
 	found := false
 	for s := p.scope; s != nil && !found; s = s.parent {
 		meaning, found = s.names[nameOf[T](strings.ToLower(name))].(T)
-		if !found && p.FoldName != nil {
-			meaning, found = s.names[foldedNameOf[T](p.FoldName(name))].(T)
-		}
 	}
 	return meaning
 }
