@@ -32,7 +32,8 @@ func Announce(ctx context.Context, c *kvclient.Client, scans []*tipb.TableScan) 
 	return workers.Wait()
 }
 
-// AnnounceInUse has the stores keep the columns of scan, also those that an announcement would omit for their size.
+// AnnounceInUse has the stores keep the columns of scan, also those that an announcement would omit for their type. JSON
+// in long rows is still omitted.
 func AnnounceInUse(ctx context.Context, c *kvclient.Client, scan *tipb.TableScan) error {
 	var workers errgroup.Group
 	workers.SetLimit(c.Concurrency())

@@ -69,11 +69,11 @@ func (t *Table) StoredScans() []*tipb.TableScan {
 	return scans
 }
 
-// LoadedColumns returns the offsets of the columns that a bulk load builds segments of. These are all that ANALYZE would build, and
-// vectors. A table with a vector index needs all of its columns.
+// LoadedColumns returns the offsets of the columns that a bulk load builds segments of. These are all that ANALYZE would build,
+// vectors, and JSON, which the stores omit if the rows are long. A table with a vector index needs all of its columns.
 func (t *Table) LoadedColumns() (offsets []int) {
 	for off, c := range t.Columns {
-		if !c.IsVirtual() && (!IsLong(c.Type) || column.IsVector(c.Type) || len(t.Vectors) > 0) {
+		if !c.IsVirtual() && (!IsLong(c.Type) || column.IsVector(c.Type) || c.Type.Tp == column.TypeJSON || len(t.Vectors) > 0) {
 			offsets = append(offsets, off)
 		}
 	}

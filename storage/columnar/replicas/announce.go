@@ -11,7 +11,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/storage/columnar"
 )
@@ -19,7 +18,7 @@ import (
 // Stores do not know the schema. A gateway announces the columns of a large table to the leaders of its regions, and leaders
 // announce the columns that they have to their followers, which may become leaders at any time. Both use dag.RequestColumns.
 
-// Announce serves a dag.RequestColumns. Without dag.ColumnsNow it returns at once, and segments are built in the background.
+// Announce serves a dag.RequestColumns. Without dag.ColumnsNow it does not wait for the segments.
 func (m *Manager) Announce(ctx context.Context, plan *tipb.DAGRequest, ranges []*coprocessor.KeyRange) error {
 	spaces, ok := SpacesOf(ranges)
 	if !ok || len(slices.Compact(spaces)) != 1 || len(plan.Executors) != 1 {
@@ -38,7 +37,10 @@ func (m *Manager) Announce(ctx context.Context, plan *tipb.DAGRequest, ranges []
 	}
 	indexes, wanted := VectorIndexes(scan, columns), columns // searches return texts and filter by documents
 	if len(indexes) == 0 {
-		wanted = withoutLargeObjects(scan, columns)
+		var err error
+		if wanted, err = m.announcedColumns(ctx, plan, columns, space, ranges[0]); err != nil {
+			return err
+		}
 	}
 	if plan.Flags&dag.ColumnsNow != 0 {
 		return m.prepareRanges(ctx, space, wanted, ranges)
@@ -46,7 +48,7 @@ func (m *Manager) Announce(ctx context.Context, plan *tipb.DAGRequest, ranges []
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if plan.Flags&dag.ColumnsInUse != 0 {
-		s := m.addColumns(space, columns, false)
+		s := m.addColumns(space, wanted, false)
 		m.addIndexes(s, indexes...)
 		if plan.Flags&dag.ColumnsScanned != 0 {
 			s.scannedElsewhere = m.host.Now()
@@ -62,24 +64,6 @@ func (m *Manager) Announce(ctx context.Context, plan *tipb.DAGRequest, ranges []
 		s.followers.schema = plan
 	}
 	return nil
-}
-
-// IsLargeObject reports whether a column is too costly to build before a scan asks for it.
-func IsLargeObject(c *tipb.ColumnInfo) bool {
-	switch c.Tp {
-	case column.TypeJSON, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeGeometry:
-		return true
-	}
-	return false
-}
-
-func withoutLargeObjects(scan *tipb.Executor, columns []columnar.ColumnKey) (out []columnar.ColumnKey) {
-	for i, c := range ScannedColumns(scan) {
-		if !IsLargeObject(c) {
-			out = append(out, columns[i])
-		}
-	}
-	return out
 }
 
 // followerState records what the followers of a key space know.

@@ -37,6 +37,7 @@ func (m *Manager) BuildFrom(ctx context.Context, in Ingestion, ingest func() err
 	if m == nil {
 		return ingest()
 	}
+	in = in.withoutLongJSON()
 	t, b, failed := m.beginIngestion(ctx, in)
 	if b != nil {
 		defer b.Close()
