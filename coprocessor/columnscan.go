@@ -38,6 +38,7 @@ type columnScan struct {
 	prioritized            bool
 	planned                bool
 	plans                  []*columnar.Plan // of each range; nil until open
+	taskPlans              []*columnar.Plan // of the other regions of a batch; see planTasks
 	pieces                 []piece          // that are yet to be read
 	desc                   bool             // blocks and rows come from the last to the first
 	origin, blockEnd       []byte           // where the first range and the block begin and end in reading order; see scanned
@@ -158,7 +159,7 @@ func (s *columnScan) planRanges(ctx context.Context, keys []columnar.ColumnKey) 
 			return err
 		}
 		s.plans = append(s.plans, p)
-		if !slices.ContainsFunc(p.Spans, func(span columnar.Span) bool { return span.FromRows }) {
+		if !readsRows(p) {
 			continue
 		}
 		if read.Unlimited && len(read.Context.GetCommittedLocks()) > 0 {
@@ -177,6 +178,10 @@ func (s *columnScan) planRanges(ctx context.Context, keys []columnar.ColumnKey) 
 		}
 	}
 	return s.run.e.locks.CheckSafePoint(s.reader.opts.TS)
+}
+
+func readsRows(p *columnar.Plan) bool {
+	return slices.ContainsFunc(p.Spans, func(span columnar.Span) bool { return span.FromRows })
 }
 
 func (s *columnScan) markServed() {
@@ -208,7 +213,7 @@ func (s *columnScan) servedSpans() (spans []columnar.Span) {
 // when runtime filters are known.
 func (s *columnScan) plan() error {
 	s.planned, s.reader.ranges = true, nil
-	for _, p := range s.plans {
+	for _, p := range append(slices.Clip(s.plans), s.taskPlans...) {
 		s.counts.metNewer = s.counts.metNewer || p.MetNewer
 		if s.desc {
 			slices.Reverse(p.Spans)
@@ -356,6 +361,9 @@ func (s *columnScan) Close() error {
 		s.run.e.opts.Scans.endScan()
 	}
 	s.closePlans()
+	for _, p := range s.taskPlans {
+		p.Close()
+	}
 	return s.ResumableScan.Close()
 }
 

@@ -140,7 +140,7 @@ func (r *dagRun) unchanged() bool {
 
 // isCacheable reports whether the client keeps answers, and this one depends on nothing but the request's region.
 func (r *dagRun) isCacheable() bool {
-	return r.req.IsCacheEnabled && !looksUpInStore(r.dag) && !r.hasWrites() && r.view.raw == nil // raw keys expire
+	return r.req.IsCacheEnabled && !looksUpInStore(r.dag) && !r.hasWrites() && !r.isBatch() && r.view.raw == nil // raw keys expire
 }
 
 // isSmall reports whether the request reads so few keys that it need not queue.
@@ -231,6 +231,11 @@ func (r *dagRun) build(ctx context.Context) (err error) {
 	}
 	if err := checkOffsets(r.offsets, len(r.op.Fields())); err != nil {
 		return err
+	}
+	if r.isBatch() { // before the scan builds columns, which would delay the declined tasks
+		if err := r.planTasks(ctx); err != nil {
+			return err
+		}
 	}
 	for _, scan := range r.columns {
 		if err := scan.openPlans(ctx); err != nil {

@@ -174,7 +174,7 @@ func (e *Endpoint) stream(ctx context.Context, req *coprocessor.Request, given [
 		return &coprocessor.Response{OtherError: fmt.Sprintf("request type %d has no batches", req.GetTp())}, nil
 	}
 	if len(req.Tasks) > 0 {
-		return &coprocessor.Response{OtherError: "a stream answers one task"}, nil
+		return e.streamBatch(ctx, req, given, sink)
 	}
 	return e.run(ctx, req, given, sink)
 }
@@ -240,9 +240,12 @@ func answerError(outer, inner context.Context, err error) (*coprocessor.Response
 	var region *storage.RegionError
 	var locked *mvcc.LockedError
 	var sink sinkError
+	var declined declinedError
 	switch {
 	case errors.As(err, &sink):
 		return nil, sink.error
+	case errors.As(err, &declined):
+		return declined.response(), nil
 	case errors.As(err, &region):
 		return &coprocessor.Response{RegionError: region.Pb}, nil
 	case errors.As(err, &locked):

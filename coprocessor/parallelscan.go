@@ -63,7 +63,8 @@ func (c *parallelScan) workerThreshold() int {
 // must merge results. The plan must have a single table scan, optionally below selections, projections and joins with a broadcast
 // build side. Unless an aggregation or a TopN is at the root, the scan must not keep order.
 func (r *dagRun) canParallelize() bool {
-	if !r.merges() || r.slot == nil || r.scans != 1 || len(r.columns) == 0 || len(r.dag.IntermediateOutputChannels) > 0 {
+	if !r.env.Expr.Enabled(optimization.ParallelScan) || !r.merges() || r.scans != 1 || len(r.columns) == 0 ||
+		len(r.dag.IntermediateOutputChannels) > 0 {
 		return false
 	}
 	e, ordered := executor.GroupsBelow(r.root), true
@@ -101,7 +102,7 @@ func (r *dagRun) canParallelize() bool {
 // initParallelScan prepares a parallel scan if the plan allows one. It serializes calls of a sink that is not safe for concurrent
 // use.
 func (r *dagRun) initParallelScan(ctx context.Context) {
-	if !r.env.Expr.Enabled(optimization.ParallelScan) || !r.canParallelize() {
+	if r.slot == nil || !r.canParallelize() {
 		return
 	}
 	r.crew = &parallelScan{run: r}
@@ -183,7 +184,7 @@ func (s *columnScan) refill() error {
 }
 
 // nextMorsel removes the next blocks from the queue and returns them. An empty result means that the queue is empty. With
-// mayStartWorker, which only the request's goroutine sets, it also tries to start a worker.
+// mayStartWorker, which only the request's goroutine sets, it also tries to start workers.
 func (c *parallelScan) nextMorsel(mayStartWorker bool) ([]*columnar.Block, error) {
 	if c == nil {
 		return nil, nil
@@ -196,19 +197,21 @@ func (c *parallelScan) nextMorsel(mayStartWorker bool) ([]*columnar.Block, error
 	n := min(expr.Threshold(c.run.env.Expr, morselBlocks, 1), len(c.blocks))
 	morsel := c.blocks[:n:n]
 	c.blocks = c.blocks[n:]
-	if mayStartWorker && len(c.blocks) >= c.workerThreshold() {
-		c.startWorker()
+	for more := mayStartWorker && len(c.blocks) >= c.workerThreshold(); more && c.startWorker(); {
+		more = c.run.slot.held && len(c.blocks) >= (c.workers+1)*c.workerThreshold() // leave a slot for this goroutine
 	}
 	return morsel, nil
 }
 
-// startWorker starts a worker if a slot is free. The caller holds mu.
-func (c *parallelScan) startWorker() {
-	if t := c.run.slot.spare(); t != nil {
+// startWorker starts a worker if a slot is free, and reports whether it did. The caller holds mu.
+func (c *parallelScan) startWorker() bool {
+	t := c.run.slot.spare()
+	if t != nil {
 		c.workers++
 		c.usage.Record(optimization.ParallelScan)
 		c.done.Go(func() { c.runWorker(t) })
 	}
+	return t != nil
 }
 
 func (c *parallelScan) runWorker(t *slot) {

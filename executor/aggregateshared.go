@@ -25,8 +25,8 @@ type ScanWorker interface {
 //
 //	worker -> hash of the keys -> lock of a partition -> its table -> the last worker that leaves
 //
-// It belongs to one request, so a request that is repeated starts with an empty one. It does not spill: when memory runs low, all
-// members leave, and the consumer merges its groups with those that follow.
+// It belongs to one request, which may cover many regions. A request that is repeated starts with an empty one. It does not spill:
+// when memory runs low, all members leave, and the consumer merges its groups with those that follow.
 //
 // Invariant: without members, it has no tables and no memory. The zero value is empty.
 type SharedGroups struct {
@@ -86,9 +86,9 @@ func (a *aggregation) considerSharing(b Batch) error {
 	}
 	groups, workers, scanned := env.ScanWorker.Sharing()
 	s.rows, s.bytes = s.rows+b.Rows, s.bytes+column.Size(b)
+	text := slices.ContainsFunc(b.Cols[a.plan.keysAt:][:a.plan.groupBy], isPlainString)
 	if groups == nil || groups.full.Load() || a.gain == nil || s.rows != a.tableRows ||
-		s.bytes > a.memory.Share(spillShare, aggSampleBytes) ||
-		!slices.ContainsFunc(b.Cols[a.plan.keysAt:][:a.plan.groupBy], isPlainString) { // others are found faster than partitioned
+		s.bytes > a.memory.Share(spillShare, aggSampleBytes) || !text && 2*a.table.count < s.rows {
 		return nil
 	}
 	b.Cols = slices.Clone(b.Cols)
@@ -96,7 +96,7 @@ func (a *aggregation) considerSharing(b Batch) error {
 		b.Cols[i] = column.Plain(c, nil, nil)
 	}
 	complete := s.rows >= expr.Threshold(env.Expr, sharedSampleRows, loweredBatchRows)
-	if groups.bytes.Load() > 0 || complete && a.sharingPays(workers, scanned) {
+	if groups.bytes.Load() > 0 || complete && a.sharingPays(workers, scanned, text) {
 		return a.startSharing(groups, append(s.batches, b))
 	}
 	if !complete {
@@ -126,12 +126,13 @@ func (a *aggregation) startSharing(groups *SharedGroups, rows []Batch) error {
 }
 
 // sharingPays reports whether the table has as many groups as it would if those of the whole scan were worth sharing.
-func (a *aggregation) sharingPays(workers int, scanned float64) bool {
+// Keys without text are found faster than they are partitioned, so they are shared only to avoid an aggBypass.
+func (a *aggregation) sharingPays(workers int, scanned float64, text bool) bool {
 	if !a.plan.env.Expr.Enabled(optimization.SizeThresholds) {
 		return true
 	}
 	rows, least := float64(a.tableRows)/scanned, float64(bypassGroups)
-	if workers > 1 {
+	if text && workers > 1 {
 		least = min(least, rows/float64(groupCostRows*(workers-1)))
 	}
 	return expectedGroups(a.tableRows, least) <= a.table.count && a.table.count <= expectedGroups(a.tableRows, rows/sharedRowsPerGroup)

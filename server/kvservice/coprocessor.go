@@ -77,7 +77,7 @@ func (s *Service) Query(
 	resp, err := s.d.Coprocessor.Stream(ctx, req, broadcasts, sink)
 	s.metrics.of(coprocessorCommand).done(begin, err == nil && succeeded(resp))
 	if err == nil {
-		s.recordLoad(coprocessorCommand, req, resp)
+		s.recordStreamLoad(req, resp)
 	}
 	return resp, err
 }

@@ -77,3 +77,16 @@ func keyBounds(req, resp any) (first, last []byte) {
 	}
 	return first, last
 }
+
+// recordStreamLoad is recordLoad for a stream. The regions of a batch get equal shares of what it has read.
+func (s *Service) recordStreamLoad(req *copb.Request, resp *copb.Response) {
+	if scan, n := resp.GetExecDetailsV2().GetScanDetailV2(), uint64(len(req.Tasks)+1); scan != nil && n > 1 {
+		resp = &copb.Response{ExecDetailsV2: &kvrpcpb.ExecDetailsV2{ScanDetailV2: &kvrpcpb.ScanDetailV2{
+			ProcessedVersions: scan.ProcessedVersions / n, ProcessedVersionsSize: scan.ProcessedVersionsSize / n,
+		}}}
+		for _, t := range req.Tasks {
+			s.recordLoad(coprocessorCommand, &copb.Request{Context: &kvrpcpb.Context{RegionId: t.RegionId}, Ranges: t.Ranges}, resp)
+		}
+	}
+	s.recordLoad(coprocessorCommand, req, resp)
+}

@@ -32,6 +32,7 @@ func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Requ
 		Warn:        r.warn,
 		Tally:       r.tallyOf(req.Table),
 		LookedUp:    req.LookedUp,
+		ManyGroups:  r.hasManyGroups(req),
 	}
 	if g := r.Group.Load(); g != nil {
 		out.Governor = pausingGovernor{g, r.Ticket}
@@ -46,6 +47,16 @@ func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Requ
 		}
 	}
 	return out
+}
+
+// batchRowsPerGroup is the estimated size of groups from which they recur in the regions of a store. Smaller ones stay with one
+// request for each region, whose rows can be merged while others are running.
+const batchRowsPerGroup = 8
+
+// hasManyGroups returns distsql.Request.ManyGroups.
+func (r *Reader) hasManyGroups(req *exec.ReadRequest) bool {
+	many := req.Rows > fewRows && req.Scanned >= batchRowsPerGroup*req.Rows
+	return (many || !r.enabled(optimization.SizeThresholds)) && r.enabled(optimization.ParallelAggregation)
 }
 
 // scanRequest is request for a read whose rows return to the gateway. The node's own replicas may serve a small one. Large ones

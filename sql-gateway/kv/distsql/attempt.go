@@ -32,7 +32,7 @@ type attempt struct {
 func (a *attempt) run(
 	ctx context.Context, store Store, req *coprocessor.Request,
 ) (resp *coprocessor.Response, delivered bool, err error) {
-	room := int64(executor.HoldbackBytes)
+	room := executor.HoldbackBytes * int64(1+len(req.Tasks))
 	if a.out.here {
 		room = fewBytes // keep then refuses the rows
 	}

@@ -315,12 +315,8 @@ func (x *Exchange) Scan(req *Request, to *Destination) error {
 	x.feed(to, func() error {
 		s.splitBroadcasts(regions)
 		defer s.closeBroadcastParts()
-		var sending errgroup.Group
-		sending.SetLimit(cmp.Or(req.Concurrency, x.client.Concurrency()))
-		for _, r := range regions {
-			sending.Go(func() error { return x.guard(func() error { return s.askAll(r, nil) }) })
-		}
-		return sending.Wait()
+		s.runUnordered(regions, cmp.Or(req.Concurrency, x.client.Concurrency()), nil, x.cancel)
+		return context.Cause(x.ctx)
 	})
 	return nil
 }

@@ -50,6 +50,8 @@ type Request struct {
 	KeepOrder, Desc bool
 	// Few: the rows are probably so few that they are worth no goroutine, see selector.runHere.
 	Few bool
+	// ManyGroups lets a store aggregate its regions together, if the DAG ends with a grouping; see regionBatch.
+	ManyGroups bool
 	// Concurrency is the number of region requests in flight; 0 means the client's default.
 	Concurrency int
 	// Stats, when not nil, is filled for EXPLAIN ANALYZE.
@@ -237,27 +239,14 @@ func (s *selector) start(tasks []kvclient.Task) {
 	}
 	shared := &stream{batches: make(chan executor.Batch, streamDepth*s.workers)}
 	s.streams = []*stream{shared}
-	queue := make(chan kvclient.Task, len(tasks))
-	for _, t := range tasks {
-		queue <- t
-	}
-	close(queue)
-	var running sync.WaitGroup
-	var once sync.Once
-	for range s.workers {
-		running.Add(1)
-		s.spawn(func() {
-			defer running.Done()
-			for t := range queue {
-				if err := s.run(t, shared); err != nil {
-					once.Do(func() { shared.err = err })
-					s.cancel()
-					return
-				}
-			}
+	s.spawn(func() {
+		defer close(shared.batches)
+		var once sync.Once
+		s.runUnordered(tasks, s.workers, shared, func(err error) {
+			once.Do(func() { shared.err = err })
+			s.cancel()
 		})
-	}
-	s.spawn(func() { running.Wait(); close(shared.batches) })
+	})
 }
 
 // startOrdered gives each task a stream of its own. At most workers tasks run, started in order, so that the first
