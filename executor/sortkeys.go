@@ -17,13 +17,15 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/textbatch"
 )
 
 // sortSpec is one item of an ORDER BY.
 type sortSpec struct {
 	ft   *tipb.FieldType
 	desc bool
-	coll value.Collator // of strings; nil: not a string
+	coll value.Collator   // of strings; nil: not a string
+	text *textbatch.Table // of coll; nil if that compares bytes
 }
 
 func newSortSpecs(items []*tipb.ByItem, types []*tipb.FieldType) ([]sortSpec, error) {
@@ -35,7 +37,9 @@ func newSortSpecs(items []*tipb.ByItem, types []*tipb.FieldType) ([]sortSpec, er
 			if err != nil {
 				return nil, err
 			}
-			specs[i].coll = value.Compact(coll)
+			if specs[i].coll = value.Compact(coll); isCollated(types[i]) {
+				specs[i].text = textbatch.For(coll)
+			}
 		}
 	}
 	return specs, nil
@@ -269,19 +273,36 @@ func (s *sortSpec) putStrings(words []uint64, a *array.Binary, limit uint64) {
 	if s.coll == nil {
 		return
 	}
+	offsets, data := a.ValueOffsets(), a.ValueBytes()
+	if s.text != nil && limit == allWords && len(data) <= shortStringBytes*a.Len() {
+		keys := s.text.Keys(data)
+		defer keys.Release()
+		for i := range a.Len() {
+			words[i] = keys.Prefix(offsets[i]-offsets[0], offsets[i+1]-offsets[0])
+		}
+		return
+	}
 	low, high := uint64(0), limit
 	if s.desc {
 		low, high = ^limit, math.MaxUint64
 	}
 	var scratch []byte
 	empty := value.KeyPrefix(s.coll, nil, low, high, &scratch)
-	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	for i := range a.Len() {
-		if words[i] = empty; offsets[i] < offsets[i+1] {
-			words[i] = value.KeyPrefix(s.coll, data[offsets[i]-offsets[0]:offsets[i+1]-offsets[0]], low, high, &scratch)
+		text := data[offsets[i]-offsets[0] : offsets[i+1]-offsets[0]]
+		switch head := uint64(s.text.Head(text)); {
+		case len(text) == 0:
+			words[i] = empty
+		case head != 0 && (head > high>>56 || head < low>>56):
+			words[i] = head << 56
+		default:
+			words[i] = value.KeyPrefix(s.coll, text, low, high, &scratch)
 		}
 	}
 }
+
+// shortStringBytes is the average length up to which whole batches are translated faster than the prefixes of their strings.
+const shortStringBytes = 48
 
 // comparer compares two rows of a column: NULL first, or last where it descends.
 func (s *sortSpec) comparer(a arrow.Array) func(i, j int) int { return s.comparerOf(a, a) }

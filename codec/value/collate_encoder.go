@@ -19,6 +19,8 @@ type keyEncoder struct {
 	table *weightTable
 	code  *weightCode
 	chars *chartable.Table
+	// continues has the second characters of contractions.
+	continues map[rune]bool
 	// cache has the charKey of each character of the basic plane that has occurred.
 	cache *[1 << 16]atomic.Uint64
 }
@@ -46,7 +48,7 @@ func newKeyEncoder(t *weightTable, code *weightCode) *keyEncoder {
 		var buf [2]uint16
 		return code.append(dst, t.of(r, &buf)), !continues[r]
 	})
-	e := &keyEncoder{table: t, code: code, chars: chars, cache: new([1 << 16]atomic.Uint64)}
+	e := &keyEncoder{table: t, code: code, chars: chars, continues: continues, cache: new([1 << 16]atomic.Uint64)}
 	for r := range rune(utf8.RuneSelf) { // putCached does not fill the cache
 		e.fill(r)
 	}

@@ -132,3 +132,12 @@ func (t *weightTable) firstWeight(r rune) uint16 {
 	}
 	return 0
 }
+
+// IsContextFree reports whether r never continues a contraction. The sort key of a string of such characters is the concatenation
+// of their keys, except for padding.
+func IsContextFree(c Collator, r rune) bool {
+	if w, ok := c.(*weightCollator); ok {
+		return !w.keys().continues[r]
+	}
+	return HasPrefixKeys(c)
+}

@@ -39,9 +39,11 @@ func (t *collatedTable) size() int64 {
 
 func (t *collatedTable) encode(keys *batchKeys) *batchKeys {
 	data, ends := t.keys.data[:0], resize(t.keys.ends, keys.rows)
+	text, offsets := t.column.text.Keys(keys.strings.ValueBytes()), keys.strings.ValueOffsets()
+	defer text.Release()
 	for i := range ends {
 		if column.IsValid(keys.valid, i) {
-			data = append(t.column.coll.AppendKey(data, keys.strings.Value(i)), keyEnd)
+			data = append(append(data, text.Of(offsets[i]-offsets[0], offsets[i+1]-offsets[0])...), keyEnd)
 		}
 		ends[i] = len(data)
 	}

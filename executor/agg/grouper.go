@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/textbatch"
 )
 
 // Grouper numbers the distinct combinations of key columns 0, 1, 2 ... in order of first appearance, and keeps the first
@@ -100,6 +101,8 @@ type keyColumn struct {
 	zeros   int        // see zeroBits
 	// cacheAfter is the number of rows after which a spellingCache starts; 0 means never.
 	cacheAfter int
+	// text makes the keys of coll for whole batches. It is nil unless useLocalKeys has found the column collated.
+	text *textbatch.Table
 }
 
 // keyEncoder maps equal values to identical keys.
@@ -227,6 +230,7 @@ func (c *keyColumn) useLocalKeys(x *expr.Context) {
 	if !c.isCollated() {
 		return
 	}
+	c.text = textbatch.For(c.coll.(value.Collator))
 	if c.coll = value.Compact(c.coll.(value.Collator)); x.Enabled(optimization.Memoization) {
 		c.cacheAfter = expr.Threshold(x, column.BatchSize, 4)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/textbatch"
 	"github.com/scree-db/scree/internal/simd"
 )
 
@@ -99,9 +100,9 @@ func (h *Hasher) wordsOf(col int, a arrow.Array) []uint64 {
 			c.hashStrings(h.words, a)
 			return h.words
 		}
-		if h.caches != nil {
+		if c.text != nil {
 			return h.caches[col].apply(c, a, h.words, func(a arrow.Array, _ []int32, out []uint64) []uint64 {
-				return h.hashKeys(c.coll, a.(*array.Binary), out[:a.Len()])
+				return hashKeys(c.text, a.(*array.Binary), out[:a.Len()])
 			})
 		}
 	}
@@ -121,14 +122,12 @@ func (c *keyColumn) hashStrings(out []uint64, a *array.Binary) {
 	}
 }
 
-// hashKeys hashes the sort keys of the strings that are not NULL.
-func (h *Hasher) hashKeys(coll keyEncoder, a *array.Binary, out []uint64) []uint64 {
-	valid := column.NullBits(a)
+// hashKeys hashes the sort keys of strings.
+func hashKeys(t *textbatch.Table, a *array.Binary, out []uint64) []uint64 {
+	keys, offsets := t.Keys(a.ValueBytes()), a.ValueOffsets()
+	defer keys.Release()
 	for i := range out {
-		if column.IsValid(valid, i) {
-			h.key = coll.AppendKey(h.key[:0], a.Value(i))
-			out[i] = xxh3.Hash(h.key)
-		}
+		out[i] = xxh3.Hash(keys.Of(offsets[i]-offsets[0], offsets[i+1]-offsets[0]))
 	}
 	return out
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/textbatch"
 	"github.com/scree-db/scree/internal/simd"
 )
 
@@ -664,9 +665,15 @@ func (k *byteKeys) at(i int) []byte {
 
 func (k *byteKeys) encode(cols []keyColumn, in []arrow.Array, rows int) {
 	k.data, k.ends = k.data[:0], k.ends[:0]
-	if a, ok := in[0].(*array.Binary); ok && len(cols) == 1 && (cols[0].coll == nil || cols[0].trimmed) && a.NullN() == 0 {
-		k.encodeStrings(a, cols[0].trimmed)
-		return
+	if a, ok := in[0].(*array.Binary); ok && len(cols) == 1 && a.NullN() == 0 {
+		switch c := &cols[0]; {
+		case c.text != nil:
+			k.encodeCollated(a, c.text)
+			return
+		case c.coll == nil || c.trimmed:
+			k.encodeStrings(a, c.trimmed)
+			return
+		}
 	}
 	for i := range rows {
 		for c := range cols {
@@ -685,10 +692,22 @@ func (k *byteKeys) encodeStrings(a *array.Binary, trim bool) {
 		if trim && len(v) > 0 && v[len(v)-1] == ' ' {
 			v = value.TrimSpaces(v)
 		}
-		k.data = binary.LittleEndian.AppendUint32(append(k.data, 1), uint32(len(v)))
-		k.data = append(k.data, v...)
-		k.ends = append(k.ends, len(k.data))
+		k.appendString(v)
 	}
+}
+
+// encodeCollated is encodeStrings for sort keys.
+func (k *byteKeys) encodeCollated(a *array.Binary, t *textbatch.Table) {
+	keys, offsets := t.Keys(a.ValueBytes()), a.ValueOffsets()
+	defer keys.Release()
+	for i := range a.Len() {
+		k.appendString(keys.Of(offsets[i]-offsets[0], offsets[i+1]-offsets[0]))
+	}
+}
+
+func (k *byteKeys) appendString(v []byte) {
+	k.data = append(binary.LittleEndian.AppendUint32(append(k.data, 1), uint32(len(v))), v...)
+	k.ends = append(k.ends, len(k.data))
 }
 
 func (c *keyColumn) appendKey(dst []byte, a arrow.Array, row int) []byte {

@@ -133,10 +133,11 @@ func (n *likeNode) selector() selectFn {
 	if !ok || !n.constant || len(n.last) > shortPattern { // a selector cannot report an interruption
 		return nil
 	}
+	test := n.match
 	if n.invert {
-		return selectByTest(col, func(s []byte) bool { return !n.match(s) })
+		test = func(s []byte) bool { return !n.match(s) }
 	}
-	return selectByTest(col, n.match)
+	return n.withSearch(col, selectByTest(col, test))
 }
 
 // likePart is what stands between two '%': literal text, or text with '_' in it.

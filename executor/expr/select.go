@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/textbatch"
 	"github.com/scree-db/scree/internal/simd"
 )
 
@@ -331,14 +332,15 @@ func selectStrings(f *frame, col *columnNode, y []byte, op compareOp) selectFn {
 		return nil
 	}
 	test := testString(c, y, op)
-	if op == opNE && (isBytewise(c) && len(y) == 0 || !c.CaseInsensitive() && c.PadSpace() && len(trimPadding(y)) == 0) {
-		return selectFilled(col, test)
+	if op == opNE && (len(y) == 0 || !c.CaseInsensitive() && c.PadSpace() && len(trimPadding(y)) == 0) {
+		return selectFilled(col, test, isBytewise(c) || !c.CaseInsensitive() && c.PadSpace())
 	}
 	return selectByTest(col, test)
 }
 
-// selectFilled is selectByTest for strings that are not to be empty: their length decides unless they end with a space.
-func selectFilled(col *columnNode, test stringTest) selectFn {
+// selectFilled is selectByTest for strings that must not be empty. With byLength, no character is ignorable, so their length
+// decides unless they end with a space.
+func selectFilled(col *columnNode, test stringTest, byLength bool) selectFn {
 	byTest := selectByTest(col, test)
 	return func(in *input, dst []int32) ([]int32, error) {
 		if e, err := in.encoded(col.offset); err != nil || column.IsEncoded(e) {
@@ -357,7 +359,7 @@ func selectFilled(col *columnNode, test stringTest) selectFn {
 		filled := dst[:0]
 		for _, i := range dst[:k] {
 			from, to := v.offs[i], v.offs[i+1]
-			if !v.null(int(i)) && (v.data[to-1] != ' ' || test(v.data[from:to])) {
+			if !v.null(int(i)) && (byLength && v.data[to-1] != ' ' || test(v.data[from:to])) {
 				filled = append(filled, i)
 			}
 		}
@@ -376,7 +378,14 @@ func testString(c value.Collator, y []byte, op compareOp) stringTest {
 		y = bytes.TrimRight(y, " ")
 		return func(x []byte) bool { return (string(trimPadding(x)) == string(y)) == (op == opEQ) }
 	default:
-		return func(x []byte) bool { return op.holds(int64(c.Compare(x, y))) != 0 }
+		text := textbatch.For(c)
+		first := text.Head(y)
+		return func(x []byte) bool {
+			if head := text.Head(x); head != first && head != 0 && (first != 0 || len(y) == 0) {
+				return op.holds(2*b2i(head > first)-1) != 0
+			}
+			return op.holds(int64(c.Compare(x, y))) != 0
+		}
 	}
 }
 
