@@ -20,6 +20,9 @@ type extremeBytes struct {
 	better  func(a, b []byte) bool
 	prefix  *prefixOrder // nil if the collation does not compare bytes
 	rows    []int32
+	// offered has for each row of source the last group that it was offered to, plus 1. source is nil unless it is lasting.
+	source  arrow.Array
+	offered []uint32
 }
 
 var _ RunAccumulator = (*extremeBytes)(nil)
@@ -83,7 +86,7 @@ func (p *prefixOrder) upperBounds(run Run, a *array.Binary) []uint64 {
 }
 
 func (e *extremeBytes) Resize(groups int) { e.best = grow(e.best, groups) }
-func (e *extremeBytes) Bytes() int64      { return e.size + int64(24*cap(e.best)) }
+func (e *extremeBytes) Bytes() int64      { return e.size + int64(24*cap(e.best)+4*cap(e.offered)) }
 
 func (e *extremeBytes) Update(groups []uint32, args []arrow.Array) error {
 	a := args[0].(*array.Binary)
@@ -130,8 +133,8 @@ func (e *extremeBytes) updateRun(run Run, a arrow.Array) {
 			}
 			rows = e.rows
 		}
-		if rows = rows[:run.N]; source.Len() <= column.EntriesMax && minRowsPerCode*source.Len() <= len(rows) {
-			rows = e.distinctRows(rows)
+		if rows = rows[:run.N]; e.trackSource(source, a.IsLasting(), len(rows)) {
+			rows = e.newRows(run.Group, rows)
 		}
 		if len(rows) > 0 {
 			e.updateRun(Run{Group: run.Group, Rows: rows, N: len(rows)}, source)
@@ -141,13 +144,29 @@ func (e *extremeBytes) updateRun(run Run, a arrow.Array) {
 	}
 }
 
-// distinctRows returns the first occurrence of each row. All must be below column.EntriesMax. rows may be e.rows.
-func (e *extremeBytes) distinctRows(rows []int32) []int32 {
-	var seen [column.EntriesMax]bool
+// trackSource prepares newRows for a run of a column.Picked, and reports whether its rows are likely to repeat. Those of a lasting
+// source, such as the build side of a join, also repeat in later batches.
+func (e *extremeBytes) trackSource(source arrow.Array, lasting bool, rows int) bool {
+	switch {
+	case lasting && source == e.source:
+		return true
+	case lasting && source.Len() <= maxSourceRatio*rows:
+		e.source = source
+	case minRowsPerCode*source.Len() <= rows:
+		e.source = nil
+	default:
+		return false
+	}
+	e.offered = grow(e.offered[:0], source.Len())
+	return true
+}
+
+// newRows omits the rows of the source that have been offered to the group. rows may be e.rows.
+func (e *extremeBytes) newRows(group uint32, rows []int32) []int32 {
 	e.rows = e.rows[:0]
 	for _, r := range rows {
-		if !seen[r] {
-			seen[r], e.rows = true, append(e.rows, r)
+		if e.offered[r] != group+1 {
+			e.offered[r], e.rows = group+1, append(e.rows, r)
 		}
 	}
 	return e.rows

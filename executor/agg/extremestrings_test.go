@@ -1,6 +1,7 @@
 package agg
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -57,6 +58,33 @@ func TestStringExtremeRunsMatchRows(t *testing.T) {
 				require.NoError(t, byRows.Update(make([]uint32, len(rows)), []arrow.Array{column.Take(a, rows)}))
 				require.Equal(t, byRows.best, byRuns.best)
 			}
+		}
+	})
+}
+
+// Skipping the rows of a join's input that a group has seen gives the results of offering all.
+func TestMaxOfPickedStringsAcrossBatches(t *testing.T) {
+	ft := &tipb.FieldType{Tp: column.TypeVarchar, Collate: -255}
+	rapid.Check(t, func(t *rapid.T) {
+		var accs [2]*extremeBytes
+		var sources [2]arrow.Array
+		for i := range accs {
+			acc, err := New(&tipb.Expr{Tp: tipb.ExprType_Max, FieldType: ft}, []*tipb.FieldType{ft}, nil)
+			require.NoError(t, err)
+			acc.Resize(3)
+			values := column.NewBuilder(ft, 0)
+			for range 3 {
+				values.AppendBytes([]byte(rapid.StringMatching(`[aÁя]{0,3}`).Draw(t, "text")))
+			}
+			accs[i], sources[i] = acc.(*extremeBytes), values.Array()
+		}
+		for range 10 {
+			rows, group := rapid.SliceOfN(rapid.Int32Range(-1, 2), 1, 30).Draw(t, "rows"), rapid.Uint32Max(2).Draw(t, "group")
+			picker := column.Picker{Rows: rows, Lasting: rapid.Bool().Draw(t, "lasting")}
+			a := picker.Pick(sources[rapid.IntRange(0, 1).Draw(t, "source")])
+			require.NoError(t, accs[0].UpdateRun(Run{Group: group, N: len(rows)}, []arrow.Array{a}))
+			require.NoError(t, accs[1].Update(slices.Repeat([]uint32{group}, len(rows)), []arrow.Array{a.Plain(nil, nil)}))
+			require.Equal(t, accs[1].best, accs[0].best)
 		}
 	})
 }
