@@ -50,8 +50,10 @@ const (
 	sharedSampleRows = 8 << 10
 	// groupCostRows is the number of rows that can be partitioned in the time that a group takes to be emitted and merged.
 	groupCostRows = 16
-	// sharedRowsPerGroup is the size of groups below which an aggBypass is cheaper.
-	sharedRowsPerGroup = 2
+	// sharedRowsPerGroup is the size of groups below which an aggBypass is cheaper, and sharedRowsPerNumber that for keys
+	// without text.
+	sharedRowsPerGroup  = 2
+	sharedRowsPerNumber = 8
 )
 
 // groupSharer is the membership of one aggregation in SharedGroups.
@@ -132,10 +134,13 @@ func (a *aggregation) sharingPays(workers int, scanned float64, text bool) bool 
 		return true
 	}
 	rows, least := float64(a.tableRows)/scanned, float64(bypassGroups)
-	if text && workers > 1 {
+	most := rows / sharedRowsPerGroup
+	if !text {
+		most = rows / sharedRowsPerNumber
+	} else if workers > 1 {
 		least = min(least, rows/float64(groupCostRows*(workers-1)))
 	}
-	return expectedGroups(a.tableRows, least) <= a.table.count && a.table.count <= expectedGroups(a.tableRows, rows/sharedRowsPerGroup)
+	return expectedGroups(a.tableRows, least) <= a.table.count && a.table.count <= expectedGroups(a.tableRows, most)
 }
 
 // join adds a member, and returns a partition that is far from those of the previous ones.

@@ -14,7 +14,8 @@ import (
 // The kernels that search a whole batch, or compare first characters, select the rows for which the expression is true.
 func TestTextKernelsMatchEvaluation(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		text := &tipb.FieldType{Tp: column.TypeVarchar, Collate: rapid.SampledFrom(append(foldingCollations, -46, -63)).Draw(r, "collation")}
+		collation := rapid.SampledFrom(append([]int32{-46, -63}, foldingCollations...)).Draw(r, "collation")
+		text := &tipb.FieldType{Tp: column.TypeVarchar, Collate: collation}
 		letter := rapid.SampledFrom([]string{`[aÁb ]`, `[еЁиЙ_]`, `[sßий\x{306}\x00的 ]`}).Draw(r, "letters")
 		values, b := column.NewBuilder(text, 0), column.Batch{Rows: 60}
 		for i, s := range rapid.SliceOfN(rapid.StringMatching(letter+`{0,9}`), b.Rows, b.Rows).Draw(r, "texts") {

@@ -94,7 +94,9 @@ func (s *selector) askBatch(b regionBatch, out *stream) ([]regionBatch, error) {
 	}
 	var sent bool
 	var last *coprocessor.Response
-	once := func(ctx context.Context, st kvclient.Store, req *coprocessor.Request) (_ *coprocessor.Response, delivered bool, err error) {
+	once := func(
+		ctx context.Context, st kvclient.Store, req *coprocessor.Request,
+	) (_ *coprocessor.Response, delivered bool, err error) {
 		if !sent {
 			sent = true
 			if last, delivered, err = s.call(out)(ctx, st, req); err != nil || delivered || !isRefusal(last) {

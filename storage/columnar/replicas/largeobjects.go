@@ -64,7 +64,8 @@ func without[T any](list []T, columns []*tipb.ColumnInfo, omit func(*tipb.Column
 func (m *Manager) announcedColumns(
 	ctx context.Context, plan *tipb.DAGRequest, keys []columnar.ColumnKey, space KeySpace, kr *coprocessor.KeyRange,
 ) (_ []columnar.ColumnKey, err error) {
-	columns, inUse, isFollower := ScannedColumns(plan.Executors[0]), plan.Flags&dag.ColumnsInUse != 0, plan.Flags&dag.ColumnsFromLeader != 0
+	columns := ScannedColumns(plan.Executors[0])
+	inUse, isFollower := plan.Flags&dag.ColumnsInUse != 0, plan.Flags&dag.ColumnsFromLeader != 0
 	withJSON := inUse && (isFollower || hasVectors(columns))
 	if !withJSON && !isFollower && slices.ContainsFunc(columns, isJSON) {
 		if withJSON, err = m.hasShortRows(ctx, space, kr.Start); err != nil {
