@@ -51,7 +51,7 @@ func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Requ
 
 // batchRowsPerGroup is the estimated size of groups from which they recur in the regions of a store. Smaller ones stay with one
 // request for each region, whose rows can be merged while others are running.
-const batchRowsPerGroup = 8
+const batchRowsPerGroup = 4
 
 // hasManyGroups returns distsql.Request.ManyGroups.
 func (r *Reader) hasManyGroups(req *exec.ReadRequest) bool {
