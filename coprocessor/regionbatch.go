@@ -1,6 +1,7 @@
 package coprocessor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,6 +102,9 @@ func (r *dagRun) planTasks(ctx context.Context) error {
 	if declined != nil {
 		return declined
 	}
+	const regionWarnings = 64 // the default of expr.Warnings.Limit; a batch lists as many as its regions would
+	w := r.env.Expr.Warnings
+	w.Limit = min(cmp.Or(w.Limit, regionWarnings)*(len(tasks)+1), warningsMax)
 	r.columns[0].markServed()
 	optimization.ParallelAggregation.Applied()
 	return nil
