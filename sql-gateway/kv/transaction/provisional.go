@@ -8,10 +8,10 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// InnoDB may not read the unlocked tables of a locking read at all: if it finds no row, or if they are in a branch that no row takes.
-// It then takes no snapshot. Keeping ours could hide the commits that the transaction waits for later, and giving it up could make
-// the read unrepeatable. So it is provisional. The next snapshot replaces it if the ranges that were read have not changed, which is
-// right in both cases. Otherwise the transaction fails with an error that applications retry.
+// InnoDB may not read the unlocked tables of a locking read at all: if it finds no row, or if they are in a branch that no row
+// takes. It then takes no snapshot. Keeping ours could hide the commits that the transaction waits for later, and giving it up
+// could make the read unrepeatable. So it is provisional. The next snapshot replaces it if the ranges that were read have not
+// changed, which is right in both cases. Otherwise the transaction fails with an error that applications retry.
 
 // provisionalReads are the consistent reads of the statements whose snapshots were given up.
 type provisionalReads struct {
