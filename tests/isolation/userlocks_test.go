@@ -19,7 +19,7 @@ func testSnapshotFollowsUserLock(t *testing.T, at *site) {
 		"SELECT v INTO @v FROM t WHERE id = 1 AND " + lock:                              false,
 		"SELECT COUNT(*) INTO @v FROM t WHERE IS_FREE_LOCK('arrived') AND " + lock:      false,
 		"SELECT " + lock + ", (SELECT v FROM t) INTO @got, @v":                          false,
-		"SELECT acquired(), (SELECT v FROM t) INTO @got, @v":                              false,
+		"SELECT acquired(), (SELECT v FROM t) INTO @got, @v":                            false,
 		"SET @got = (" + lock + "), @v = (SELECT v FROM t)":                             false,
 		"REPLACE INTO copy SELECT * FROM t WHERE " + lock:                               true,
 		"UPDATE copy SET v = (SELECT SUM(v) FROM t WHERE t.id = copy.id) WHERE " + lock: true,

@@ -80,7 +80,9 @@ func TestMergeRules(t *testing.T) {
 func TestSegmentsOfTwoIndexesAreNotJoined(t *testing.T) {
 	oneRegion := Options{Regions: func(_, _ []byte) []Region { return make([]Region, 1) }}
 	p := mergePolicy{m: &Manager{store: new(columnar.Store), opts: oneRegion}, optional: true}
-	segment := func(start, end []byte) *columnar.SegmentInfo { return &columnar.SegmentInfo{Start: start, End: end, Attached: true} }
+	segment := func(start, end []byte) *columnar.SegmentInfo {
+		return &columnar.SegmentInfo{Start: start, End: end, Attached: true}
+	}
 	space := KeySpace{table: 1, index: 1}
 	first, second := space.bounds(), KeySpace{table: 1, index: 2}.bounds()
 	middle := append(space.bounds().Start, 1)
