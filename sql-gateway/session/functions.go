@@ -48,7 +48,7 @@ func (f functions) SysVar(name string, global bool) (string, bool) {
 		}
 	}
 	if name == bind.CurrentCollation {
-		return f.e.s.vars.At(sysvar.CollationConnection).Text, true
+		return f.e.s.sysVar("collation_connection", false)
 	}
 	if name == "collation_connection" && !global && f.e.collation != "" {
 		return f.e.collation, true
