@@ -245,16 +245,16 @@ func TestLoadBuildsColumnsFromItsBatches(t *testing.T) {
 	parallel(t)
 	const rows = 100_000
 	f := startAnnounceFixture(t)
-	f.exec("create table t (id int primary key, note text, doc json)")
+	f.exec("create table t (id int primary key, note text, doc json, photo blob)")
 	file := make([]string, rows)
 	for i := range file {
-		file[i] = fmt.Sprintf("%d\t%0200d\t1\n", i, i)
+		file[i] = fmt.Sprintf("%d\t%0200d\t1\tx\n", i, i)
 	}
 	loadRows(t, f.conn, "t", file)
 	id := f.table("t").ID
 	next := map[string]string{} // a retried ingestion repeats its range
 	for _, s := range f.find(ingestedSegments, id) {
-		require.Len(t, s.Columns, 2, "documents are built on demand")
+		require.Len(t, s.Columns, 3, "only the BLOB is built on demand")
 		next[string(s.ranges[0].Start)] = string(s.ranges[0].End)
 	}
 	require.Greater(t, len(next), 1)
