@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -41,7 +42,7 @@ func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 	e.computed = make([]arrow.Array, p.groupBy)
 	e.keys, e.firsts = make([]arrow.Array, p.groupBy), make([]bool, len(exprs.list))
 	for i, source := range exprs.sources { // a computed key must have its declared type, or equal keys would not match
-		e.encoded[i] = i >= p.groupBy || source.Tp == tipb.ExprType_ColumnRef
+		e.encoded[i] = i >= p.groupBy || source.Tp == tipb.ExprType_ColumnRef || column.KindOf(p.types[i]) == column.Bytes
 	}
 	for _, fn := range p.funcs {
 		for _, at := range fn.args {
@@ -78,14 +79,27 @@ func (e *evaluator) eval(i int, b Batch) (arrow.Array, error) {
 	return e.exprs[i].Eval(b)
 }
 
+// evalEncoded is eval for a caller that accepts an encoded column. Computing such a column again has no side effect.
+func (e *evaluator) evalEncoded(i int, b Batch) (arrow.Array, error) {
+	if i < len(e.computed) && e.computed[i] != nil {
+		return e.computed[i], nil
+	}
+	return e.exprs[i].EvalEncoded(b)
+}
+
+// isStable reports whether the columns that dense returns for b outlive the next batch.
+func (e *evaluator) isStable(b Batch) bool {
+	return b.Sel == nil && hasStableBatches(e.in) && !slices.ContainsFunc(e.cols, func(a arrow.Array) bool { return !slices.Contains(b.Cols, a) })
+}
+
 // dense evaluates the expressions on b and returns columns that hold only the selected rows. They are valid until the next call.
 // allowEncoded permits 64-bit decimals for the functions that accept them, and unmaterialized strings as keys and as arguments of
 // FIRST.
 func (e *evaluator) dense(b Batch, allowEncoded bool) ([]arrow.Array, error) {
-	for i, x := range e.exprs {
+	for i := range e.exprs {
 		var err error
 		if e.cols[i] = nil; allowEncoded && (e.encoded[i] || e.firsts[i] && b.Sel == nil && e.sources[i].Tp == tipb.ExprType_ColumnRef) {
-			e.cols[i], err = x.EvalEncoded(b)
+			e.cols[i], err = e.evalEncoded(i, b)
 		}
 		_, picked := e.cols[i].(*column.Picked)
 		accepted := picked && e.firsts[i] || i < len(e.keys) && !e.args[i] && e.grouper.Numbers(e.cols[i])
@@ -133,14 +147,17 @@ func (e *evaluator) group(t *groupTable, b Batch) (ok bool, err error) {
 	}
 	keys := e.keys
 	for i := range keys {
-		if e.sources[i].Tp == tipb.ExprType_ColumnRef {
+		isColumn := e.sources[i].Tp == tipb.ExprType_ColumnRef
+		if isColumn || e.encoded[i] {
 			keys[i], err = e.exprs[i].EvalEncoded(b)
 		} else {
 			keys[i], err = e.exprs[i].Eval(b)
-			e.computed[i] = keys[i]
 		}
 		if err != nil {
 			return false, err
+		}
+		if !isColumn && !column.IsEncoded(keys[i]) {
+			e.computed[i] = keys[i]
 		}
 	}
 	if e.runs.SetCodes(t.grouper, keys, b.Sel, b.Rows) {
@@ -165,11 +182,11 @@ func (e *evaluator) group(t *groupTable, b Batch) (ok bool, err error) {
 
 // arguments evaluates the arguments of the aggregate functions on b, without compacting the selected rows.
 func (e *evaluator) arguments(b Batch) (err error) {
-	for i, x := range e.exprs {
+	for i := range e.exprs {
 		switch {
 		case !e.args[i]:
 		case e.encoded[i]:
-			e.cols[i], err = x.EvalEncoded(b)
+			e.cols[i], err = e.evalEncoded(i, b)
 		default:
 			e.cols[i], err = e.eval(i, b)
 		}

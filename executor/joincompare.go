@@ -7,7 +7,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
 )
@@ -221,7 +220,7 @@ func (s *joinSides) compileKeys(e *tipb.Expr, args []*tipb.Expr, equal bool) (si
 		if equal {
 			sides[0].hasher, err = agg.NewHasher([]*tipb.FieldType{{Tp: column.TypeVarString, Collate: e.FieldType.Collate}})
 		} else {
-			sides[0].spec.coll, err = value.CollatorByID(e.FieldType.Collate)
+			err = sides[0].spec.setCollation(e.FieldType.Collate)
 		}
 		sides[1].hasher, sides[1].spec = sides[0].hasher, sides[0].spec
 		return sides, err == nil

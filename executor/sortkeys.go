@@ -33,16 +33,24 @@ func newSortSpecs(items []*tipb.ByItem, types []*tipb.FieldType) ([]sortSpec, er
 	for i, item := range items {
 		specs[i] = sortSpec{ft: types[i], desc: item.Desc}
 		if column.KindOf(types[i]) == column.Bytes && types[i].Tp != column.TypeJSON {
-			coll, err := value.CollatorByID(types[i].Collate)
-			if err != nil {
+			if err := specs[i].setCollation(types[i].Collate); err != nil {
 				return nil, err
-			}
-			if specs[i].coll = value.Compact(coll); isCollated(types[i]) {
-				specs[i].text = textbatch.For(coll)
 			}
 		}
 	}
 	return specs, nil
+}
+
+// setCollation makes s order strings. Their words must not leave the process.
+func (s *sortSpec) setCollation(id int32) error {
+	coll, err := value.CollatorByID(id)
+	if err != nil {
+		return err
+	}
+	if s.coll = value.Compact(coll); !value.IsBytewise(id) {
+		s.text = textbatch.For(coll)
+	}
+	return nil
 }
 
 // Sorting works column by column on words. prefixes maps each value to a 64-bit word whose order never contradicts that
@@ -250,7 +258,7 @@ func (s *sortSpec) putWords(words []uint64, a arrow.Array, limit uint64) (exact 
 			words[i] = wideWord(v)
 		}
 	case *array.Binary:
-		s.putStrings(words, a, limit)
+		return s.putStrings(words, a, limit)
 	}
 	return false
 }
@@ -269,18 +277,20 @@ func wideWord(v decimal256.Num) uint64 {
 }
 
 // putStrings takes the head of each string's sort key. JSON values have none: their words are all the same.
-func (s *sortSpec) putStrings(words []uint64, a *array.Binary, limit uint64) {
+func (s *sortSpec) putStrings(words []uint64, a *array.Binary, limit uint64) (exact bool) {
 	if s.coll == nil {
-		return
+		return false
 	}
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	if s.text != nil && limit == allWords && len(data) <= shortStringBytes*a.Len() {
 		keys := s.text.Keys(data)
 		defer keys.Release()
+		exact = true
 		for i := range a.Len() {
-			words[i] = keys.Prefix(offsets[i]-offsets[0], offsets[i+1]-offsets[0])
+			word, whole := keys.Prefix(offsets[i]-offsets[0], offsets[i+1]-offsets[0])
+			words[i], exact = word, exact && whole
 		}
-		return
+		return exact
 	}
 	low, high := uint64(0), limit
 	if s.desc {
@@ -290,15 +300,16 @@ func (s *sortSpec) putStrings(words []uint64, a *array.Binary, limit uint64) {
 	empty := value.KeyPrefix(s.coll, nil, low, high, &scratch)
 	for i := range a.Len() {
 		text := data[offsets[i]-offsets[0] : offsets[i+1]-offsets[0]]
-		switch head := uint64(s.text.Head(text)); {
+		switch b := s.text.Bounds(text); {
 		case len(text) == 0:
 			words[i] = empty
-		case head != 0 && (head > high>>56 || head < low>>56):
-			words[i] = head << 56
+		case b.Low() > high || b.High() < low:
+			words[i] = b.Low()
 		default:
 			words[i] = value.KeyPrefix(s.coll, text, low, high, &scratch)
 		}
 	}
+	return false
 }
 
 // shortStringBytes is the average length up to which whole batches are translated faster than the prefixes of their strings.
@@ -363,6 +374,9 @@ func (s *sortSpec) valueComparer(a, other arrow.Array) func(i, j int) int {
 }
 
 func (s *sortSpec) compareBytes(a, b []byte) int {
+	if string(a) == string(b) { // most strings with equal prefixes
+		return 0
+	}
 	if s.coll != nil {
 		return s.coll.Compare(a, b)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/textbatch"
 )
 
 // This file implements an MSD radix sort for strings with a long common prefix, such as URLs and paths (part of
@@ -94,6 +95,7 @@ type collationKeys struct {
 	data []byte // padded with 8 bytes, so that chunk can always read 64 bits
 	ends []int  // key i is data[ends[i]:ends[i+1]]
 	flip uint64 // XOR mask: all ones if the order descends
+	text []byte // scratch for translate
 }
 
 func (k *collationKeys) build(rows []int32, spec *sortSpec, a *array.Binary) {
@@ -102,13 +104,36 @@ func (k *collationKeys) build(rows []int32, spec *sortSpec, a *array.Binary) {
 		size += int(offsets[r+1] - offsets[r])
 	}
 	k.data, k.ends, k.flip = slices.Grow(k.data[:0], size), append(slices.Grow(k.ends[:0], len(rows)+1), 0), 0
-	for _, r := range rows {
-		k.data = spec.coll.AppendKey(k.data, a.Value(int(r)))
-		k.ends = append(k.ends, len(k.data))
+	if spec.text != nil {
+		k.translate(rows, spec.text, a)
+	} else {
+		for _, r := range rows {
+			k.data = spec.coll.AppendKey(k.data, a.Value(int(r)))
+			k.ends = append(k.ends, len(k.data))
+		}
 	}
 	k.data = append(k.data, make([]byte, 8)...)
 	if spec.desc {
 		k.flip = ^k.flip
+	}
+}
+
+// translate appends the keys of rows. It copies their strings next to each other first, a few at a time.
+func (k *collationKeys) translate(rows []int32, t *textbatch.Table, a *array.Binary) {
+	const pieceBytes = 64 << 10
+	for len(rows) > 0 {
+		n := 0
+		for k.text = k.text[:0]; n < len(rows) && len(k.text) < pieceBytes; n++ {
+			k.text = append(k.text, a.Value(int(rows[n]))...)
+		}
+		keys, from := t.Keys(k.text), int32(0)
+		for _, r := range rows[:n] {
+			to := from + int32(a.ValueLen(int(r)))
+			k.data = append(k.data, keys.Of(from, to)...)
+			k.ends, from = append(k.ends, len(k.data)), to
+		}
+		keys.Release()
+		rows = rows[n:]
 	}
 }
 

@@ -343,7 +343,7 @@ func Take(a arrow.Array, rows []int32) arrow.Array {
 
 func (c *Coded) gather(rows []int32) arrow.Array {
 	valid, nulls := gatherValid(c, rows)
-	ends, data := make([]int32, 1, len(rows)+1), []byte(nil)
+	ends, data := make([]int32, 1, len(rows)+1), make([]byte, 0, len(rows)*(c.data/max(c.rows, 1)+1))
 	for _, r := range rows {
 		if r >= 0 && c.IsValid(int(r)) {
 			data = append(data, c.Entry(int(c.Codes[r]))...)

@@ -62,7 +62,7 @@ func (e *keyEncoder) append(dst, s []byte) []byte {
 		if dst, n = e.chars.Append(dst, s); n == len(s) {
 			return dst
 		}
-		if n > 0 && e.table.follows[s[n]] { // take back the character that may begin a contraction
+		if n > 0 && e.table.mayContinue(s[n:]) { // take back the character that may begin a contraction
 			var key [4]byte
 			r, size := utf8.DecodeLastRune(s[:n])
 			dst, n = dst[:len(dst)-len(e.code.append(key[:0], e.table.of(r, &buf)))], n-size
@@ -131,7 +131,7 @@ func (e *keyEncoder) first(s []byte) (k charKey, size int) {
 	if k = charKey(e.cache[r].Load()); k == 0 {
 		k = e.fill(rune(r))
 	}
-	if k&charPlain == 0 && size < len(s) && e.table.follows[s[size]] {
+	if k&charPlain == 0 && e.table.mayContinue(s[size:]) {
 		return 0, 0
 	}
 	return k, size

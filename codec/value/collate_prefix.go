@@ -141,3 +141,13 @@ func IsContextFree(c Collator, r rune) bool {
 	}
 	return HasPrefixKeys(c)
 }
+
+// Contractions returns the contractions that begin with r.
+func Contractions(c Collator, r rune) (list []string) {
+	if w, ok := c.(*weightCollator); ok && w.table().isStarter(r) {
+		for _, x := range w.table().contractions[r] {
+			list = append(list, string(r)+string(x.rest))
+		}
+	}
+	return list
+}

@@ -6,6 +6,7 @@ import (
 	"embed"
 	"encoding/binary"
 	"io"
+	"math"
 	"slices"
 	"sync"
 )
@@ -126,7 +127,11 @@ func (t *weightTable) finish() {
 		slices.SortFunc(list, func(a, b contraction) int { return len(b.rest) - len(a.rest) })
 		for _, c := range list {
 			for _, next := range c.rest {
-				t.follows[string(next)[0]] = true
+				if s := string(next); len(s) > 1 {
+					t.follows[s[0]] |= 1 << (s[1] & 0x3f)
+				} else {
+					t.follows[s[0]] = math.MaxUint64
+				}
 			}
 		}
 		if t.cell(r) == cellAbsent {

@@ -88,7 +88,7 @@ func (c *weightCollator) Compare(a, b []byte) int {
 	for len(a) > 2 && len(b) > 2 {
 		u, n := t.single(a)
 		v, m := t.single(b)
-		if u&v&isSingle == 0 || (u|v)&cellStarter != 0 && (t.follows[a[n]] || t.follows[b[m]]) {
+		if u&v&isSingle == 0 || (u|v)&cellStarter != 0 && (t.mayContinue(a[n:]) || t.mayContinue(b[m:])) {
 			break
 		}
 		if d := int32(uint16(u)) - int32(uint16(v)); d != 0 {
@@ -111,7 +111,12 @@ func (t *weightTable) commonPrefix(a, b []byte) (n int) {
 }
 
 // isBoundary reports whether a string that is cut before the byte b has the same weights as its two parts.
-func (t *weightTable) isBoundary(b byte) bool { return utf8.RuneStart(b) && !t.follows[b] }
+func (t *weightTable) isBoundary(b byte) bool { return utf8.RuneStart(b) && t.follows[b] == 0 }
+
+// mayContinue reports whether s may begin with a character that continues a contraction.
+func (t *weightTable) mayContinue(s []byte) bool {
+	return len(s) > 0 && t.follows[s[0]]>>(s[min(1, len(s)-1)]&0x3f)&1 != 0
+}
 
 // compare is Compare for any characters.
 func (t *weightTable) compare(a, b []byte) int {
@@ -185,8 +190,8 @@ type weightTable struct {
 	contracted map[uint16]bool
 	// splits lists the ways to truncate a contraction, by the sort key of its first weight. That is empty for an ignorable one.
 	splits func() map[string][]splitContraction
-	// follows has the bytes that begin any but the first character of a contraction.
-	follows [256]bool
+	// follows has all but the first character of each contraction, by their first byte and the low six bits of the next.
+	follows [256]uint64
 	// singles has isSingle, the weight and cellStarter for each character with exactly one weight, and 0 for the others.
 	singles [chartable.Limit]uint32
 
@@ -253,7 +258,7 @@ func (t *weightTable) isStarter(r rune) bool {
 // next returns the weights and the length of the longest contraction that begins s, or else of its first character.
 func (t *weightTable) next(s []byte, buf *[2]uint16) (weights []uint16, size int) {
 	r, size := utf8.DecodeRune(s)
-	if size < len(s) && t.follows[s[size]] && t.isStarter(r) {
+	if t.mayContinue(s[size:]) && t.isStarter(r) {
 		for _, c := range t.contractions[r] {
 			if n, ok := c.matches(s[size:]); ok {
 				return c.weights, size + n

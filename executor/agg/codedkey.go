@@ -1,8 +1,6 @@
 package agg
 
 import (
-	"slices"
-
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/scree-db/scree/codec/column"
@@ -22,17 +20,13 @@ func singleCodedKey(cols []arrow.Array) *column.Coded {
 
 // groupByCodes is Group for a singleCodedKey. It looks up only the first row of each dictionary entry.
 func (g *Grouper) groupByCodes(c *column.Coded, out []uint32) []uint32 {
-	var firstRow [column.EntriesMax]int32 // plus 1; 0 if the entry is unused
-	for i := len(c.Codes); i > 0; i-- {
-		firstRow[c.Codes[i-1]] = int32(i)
-	}
+	var seen [column.EntriesMax]bool
 	firsts := make([]int32, 0, c.Entries())
-	for _, row := range firstRow[:c.Entries()] {
-		if row > 0 {
-			firsts = append(firsts, row-1)
+	for i := 0; i < len(c.Codes) && len(firsts) < cap(firsts); i++ {
+		if code := c.Codes[i]; !seen[code] {
+			seen[code], firsts = true, append(firsts, int32(i))
 		}
 	}
-	slices.Sort(firsts) // groups are numbered in order of first appearance
 	var groups [column.EntriesMax]uint32
 	for k, group := range g.Group([]arrow.Array{column.Take(c, firsts)}, len(firsts), out) {
 		groups[c.Codes[firsts[k]]] = group

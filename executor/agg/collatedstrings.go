@@ -1,8 +1,6 @@
 package agg
 
 import (
-	"encoding/binary"
-
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
@@ -95,9 +93,8 @@ func (t *collatedTable) leaveInline() {
 	}
 	var kept byteKeys
 	for _, k := range byNumber {
-		end := len(kept.data) + int(k.high>>lengthShift)
-		kept.data = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(kept.data, k.low), k.high)[:end]
-		kept.ends = append(kept.ends, end)
+		kept.data = k.appendTo(kept.data)
+		kept.ends = append(kept.ends, len(kept.data))
 	}
 	t.inline = nil
 	t.byteTable.insert(&batchKeys{rows: len(byNumber), bytes: &kept}, 0, nil, nil)

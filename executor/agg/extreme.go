@@ -164,6 +164,10 @@ func (e *extreme[T]) Bytes() int64      { return int64(33 * cap(e.best)) }
 
 func (e *extreme[T]) Update(groups []uint32, args []arrow.Array) error {
 	vals, valid := e.values(args[0]), column.NullBits(args[0])
+	if valid == nil && e.foldDense != nil && len(e.best) == 1 && e.seen[0] {
+		e.best[0] = e.foldDense(e.best[0], vals[:len(groups)])
+		return nil
+	}
 	simd.Prefetch(e.best, groups)
 	if valid == nil && e.updateDense != nil {
 		e.updateDense(e.best, e.seen, groups, vals)

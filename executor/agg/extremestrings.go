@@ -10,6 +10,8 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/textbatch"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // extremeBytes is MIN or MAX of strings in the order of their collation. Of equal strings it keeps the first.
@@ -18,7 +20,8 @@ type extremeBytes struct {
 	best    [][]byte // nil: none yet
 	size    int64    // of all best
 	better  func(a, b []byte) bool
-	prefix  *prefixOrder // nil if the collation does not compare bytes
+	prefix  *prefixOrder // nil for JSON
+	ranks   []uint64     // a lower bound of the rank of each best
 	rows    []int32
 	// offered has for each row of source the last group that it was offered to, plus 1. source is nil unless it is lasting.
 	source  arrow.Array
@@ -27,29 +30,37 @@ type extremeBytes struct {
 
 var _ RunAccumulator = (*extremeBytes)(nil)
 
-// prefixOrder ranks strings that compare bytewise by their first eight bytes. A string with a lower rank than another is not the
+// prefixOrder ranks strings by the first eight bytes of their sort keys. A string with a lower rank than another is not the
 // better one; for equal ranks, the whole strings decide.
 type prefixOrder struct {
+	text    *textbatch.Table // nil if strings compare bytewise
 	trimmed bool
 	flip    uint64 // all ones for MIN
 	words   []uint64
+	starts  []uint32
 }
 
-// newPrefixOrder returns nil unless strings of type ft compare bytewise.
 func newPrefixOrder(ft *tipb.FieldType, isMax bool) (*prefixOrder, error) {
 	c, err := newKeyColumn(ft)
-	if err != nil || !c.fitsWord() {
+	if err != nil {
 		return nil, err
 	}
 	p := &prefixOrder{trimmed: c.trimmed}
+	if c.isCollated() {
+		p.text = textbatch.For(c.coll.(value.Collator))
+	}
 	if !isMax {
 		p.flip = ^uint64(0)
 	}
 	return p, nil
 }
 
-// rank returns the rank of s.
-func (p *prefixOrder) rank(s []byte) uint64 {
+// lowerBound returns a bound of the rank of s.
+func (p *prefixOrder) lowerBound(s []byte) uint64 {
+	if p.text != nil {
+		b := p.text.Bounds(s)
+		return min(b.Low()^p.flip, b.High()^p.flip)
+	}
 	if p.trimmed {
 		s = value.TrimSpaces(s)
 	}
@@ -62,9 +73,14 @@ func (p *prefixOrder) upperBounds(run Run, a *array.Binary) []uint64 {
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	p.words = resize(p.words, run.N)
 	words := p.words
+	simd.Prefetch(offsets, run.Rows)
 	for k := range words {
 		i := run.at(k)
 		words[k] = uint64(offsets[i])<<32 | uint64(offsets[i+1]-offsets[i])
+	}
+	if p.text != nil {
+		p.boundCollated(words, data)
+		return words
 	}
 	for k, w := range words {
 		from, n := int(w>>32), min(uint32(w), 8)
@@ -85,14 +101,35 @@ func (p *prefixOrder) upperBounds(run Run, a *array.Binary) []uint64 {
 	return words
 }
 
-func (e *extremeBytes) Resize(groups int) { e.best = grow(e.best, groups) }
-func (e *extremeBytes) Bytes() int64      { return e.size + int64(24*cap(e.best)+4*cap(e.offered)) }
+// boundCollated replaces the offset and length of each string by an upper bound of its rank.
+func (p *prefixOrder) boundCollated(words []uint64, data []byte) {
+	if simd.ExceedsCache(data) {
+		p.starts = resize(p.starts, len(words))
+		for k, w := range words {
+			p.starts[k] = uint32(w >> 32)
+		}
+		simd.Prefetch(data, p.starts)
+	}
+	for k, w := range words {
+		b := p.text.Bounds(data[w>>32:][:uint32(w)])
+		words[k] = max(b.Low()^p.flip, b.High()^p.flip)
+	}
+}
+
+func (e *extremeBytes) Resize(groups int) {
+	e.best, e.ranks = grow(e.best, groups), grow(e.ranks, groups)
+}
+func (e *extremeBytes) Bytes() int64 { return e.size + int64(32*cap(e.best)+4*cap(e.offered)) }
 
 func (e *extremeBytes) Update(groups []uint32, args []arrow.Array) error {
 	a := args[0].(*array.Binary)
 	valid := column.NullBits(a)
+	var bounds []uint64
+	if e.prefix != nil && len(groups) > 0 {
+		bounds = e.prefix.upperBounds(Run{N: len(groups)}, a)
+	}
 	for i, g := range groups {
-		if column.IsValid(valid, i) {
+		if (bounds == nil || bounds[i] >= e.ranks[g]) && column.IsValid(valid, i) {
 			e.offer(g, a.Value(i))
 		}
 	}
@@ -104,6 +141,9 @@ func (e *extremeBytes) offer(g uint32, v []byte) {
 	if best := e.best[g]; best == nil || e.better(v, best) {
 		e.size += int64(len(v) - len(best))
 		e.best[g] = append(append(best[:0], v...), 0)[:len(v)] // never nil
+		if e.prefix != nil {
+			e.ranks[g] = e.prefix.lowerBound(v)
+		}
 	}
 }
 
@@ -180,11 +220,9 @@ func (e *extremeBytes) offerRows(run Run, a *array.Binary) {
 		}
 		return
 	}
-	var threshold uint64
 	for k, bound := range e.prefix.upperBounds(run, a) {
-		if bound >= threshold {
+		if bound >= e.ranks[run.Group] {
 			e.offer(run.Group, a.Value(int(run.at(k))))
-			threshold = e.prefix.rank(e.best[run.Group])
 		}
 	}
 }

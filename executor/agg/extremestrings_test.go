@@ -22,7 +22,7 @@ func drawStrings(t *rapid.T, ft *tipb.FieldType, rows int, nulls bool) arrow.Arr
 			b.AppendNull()
 			continue
 		}
-		prefix := rapid.SampledFrom([]string{"", "a", "a     ", "abcdef", "abcdefghijklmnopq"}).Draw(t, "prefix")
+		prefix := rapid.SampledFrom([]string{"", "a", "a     ", "abcdef", "abcdefghijklmnopq", "Á", "я", "中", "丰"}).Draw(t, "prefix")
 		b.AppendBytes(append([]byte(prefix), letters.Draw(t, "letters")...))
 	}
 	return b.Detach()
@@ -40,7 +40,8 @@ func TestStringExtremeRunsMatchRows(t *testing.T) {
 				acc.Resize(1)
 				return acc.(*extremeBytes)
 			}
-			byRuns, byRows := newMinMax(), newMinMax()
+			byRuns, byRows, plain := newMinMax(), newMinMax(), newMinMax()
+			plain.prefix = nil
 			for range 2 {
 				a := drawStrings(t, ft, rapid.IntRange(1, 8).Draw(t, "rows"), true)
 				if rapid.Bool().Draw(t, "dictionary") {
@@ -55,8 +56,10 @@ func TestStringExtremeRunsMatchRows(t *testing.T) {
 					run = Run{Rows: rows, N: len(rows)}
 				}
 				require.NoError(t, byRuns.UpdateRun(run, []arrow.Array{a}))
-				require.NoError(t, byRows.Update(make([]uint32, len(rows)), []arrow.Array{column.Take(a, rows)}))
-				require.Equal(t, byRows.best, byRuns.best)
+				for _, e := range []*extremeBytes{byRows, plain} {
+					require.NoError(t, e.Update(make([]uint32, len(rows)), []arrow.Array{column.Take(a, rows)}))
+					require.Equal(t, e.best, byRuns.best)
+				}
 			}
 		}
 	})

@@ -2,6 +2,7 @@ package agg
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -11,7 +12,7 @@ import (
 	"github.com/scree-db/scree/internal/simd"
 )
 
-// inlineTable is a hash table that stores short strings in its slots. A lookup compares two integers, and does not follow a
+// inlineTable is a hash table that stores short strings in its slots. A lookup compares three integers, and does not follow a
 // reference to the string. A stringTable uses it until a string is too long or the table too large.
 type inlineTable struct {
 	column keyColumn
@@ -21,7 +22,7 @@ type inlineTable struct {
 }
 
 // inlineKey holds a string's bytes in little-endian order, padded with zeros. The last byte is the length.
-type inlineKey struct{ low, high uint64 }
+type inlineKey struct{ low, middle, high uint64 }
 
 // inlineSlot is free if id is 0; otherwise id-1 is the key's number.
 type inlineSlot struct {
@@ -30,13 +31,16 @@ type inlineSlot struct {
 }
 
 const (
-	inlineKeyBytes  = 16
+	inlineKeyBytes  = 24
 	inlineStringMax = inlineKeyBytes - 1
-	inlineSlotBytes = 24
+	inlineSlotBytes = 32
 	lengthShift     = 56
+	// Tables below sparseSlotsMax have sparseRatio slots for each key, because every row of a displaced key needs a second lookup.
+	sparseSlotsMax = 1 << 10
+	sparseRatio    = 8
 )
 
-// inlineGroupsMax limits the table, whose slots take three times the memory of hashSlots. It is a variable for tests.
+// inlineGroupsMax limits the table, whose slots take four times the memory of hashSlots. It is a variable for tests.
 var inlineGroupsMax = 1 << 17
 
 // inlineNull has a length that no inline string has.
@@ -45,12 +49,26 @@ var inlineNull = inlineKey{high: inlineKeyBytes << lengthShift}
 // inlineMasks selects the bytes of a string, by its length.
 var inlineMasks = func() (masks [inlineKeyBytes]inlineKey) {
 	for n := range masks {
-		masks[n] = inlineKey{low: 1<<(8*n) - 1, high: 1<<(8*max(n-8, 0)) - 1}
+		masks[n] = inlineKey{low: 1<<(8*n) - 1, middle: 1<<(8*max(n-8, 0)) - 1, high: 1<<(8*max(n-16, 0)) - 1}
 	}
 	return masks
 }()
 
-func (k inlineKey) hash() uint64 { return simd.HashWord(simd.HashWord(k.low) + k.high) }
+func (k inlineKey) hash() uint64 {
+	a, b := bits.Mul64(k.low^0x9e3779b97f4a7c15, 0xbf58476d1ce4e5b9)
+	a, b = bits.Mul64(a^b^k.middle, 0x94d049bb133111eb)
+	a, b = bits.Mul64(a^b^k.high, 0xd6e8feb86659fd93)
+	return a ^ b
+}
+
+// appendTo appends the string of a key that is not NULL.
+func (k inlineKey) appendTo(dst []byte) []byte {
+	end := len(dst) + int(k.high>>lengthShift)
+	for _, w := range [...]uint64{k.low, k.middle, k.high} {
+		dst = binary.LittleEndian.AppendUint64(dst, w)
+	}
+	return dst[:end]
+}
 
 func newInlineTable(trimmed bool) *inlineTable {
 	return &inlineTable{column: keyColumn{trimmed: trimmed}, slots: make([]inlineSlot, minSlots)}
@@ -67,7 +85,11 @@ func (t *inlineTable) setBatch(a *array.Binary, valid []byte) bool {
 	}
 	t.keys = resize(t.keys, a.Len())
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
-	for i := range t.keys {
+	first := 0
+	if valid == nil && a.Len() > 0 {
+		first = putInlineKeys(t.keys, offsets, data, t.column.trimmed)
+	}
+	for i := first; i < len(t.keys); i++ {
 		if !column.IsValid(valid, i) {
 			t.keys[i] = inlineNull
 			continue
@@ -88,6 +110,23 @@ func (t *inlineTable) setBatch(a *array.Binary, valid []byte) bool {
 	return true
 }
 
+// putInlineKeys is the inner loop of setBatch, and returns how many strings it has encoded. It calls no function.
+func putInlineKeys(keys []inlineKey, offsets []int32, data []byte, trimmed bool) int {
+	from, ends := int(offsets[0]), offsets[1:][:len(keys)]
+	for i, to := range ends {
+		n := int(to) - from
+		if uint(n) > inlineStringMax || from+inlineKeyBytes > len(data) {
+			return i
+		}
+		padded := (*[inlineKeyBytes]byte)(data[from : from+inlineKeyBytes])
+		if trimmed && n > 0 && padded[n-1] == ' ' {
+			return i
+		}
+		keys[i], from = newInlineKey(padded, n), int(to)
+	}
+	return len(keys)
+}
+
 // setKeys is setBatch for serialized keys.
 func (t *inlineTable) setKeys(keys *byteKeys) bool {
 	if max(t.used, len(keys.ends)) > inlineGroupsMax {
@@ -106,10 +145,11 @@ func (t *inlineTable) setKeys(keys *byteKeys) bool {
 
 // newInlineKey returns the key of the first n bytes.
 func newInlineKey(padded *[inlineKeyBytes]byte, n int) inlineKey {
-	mask := &inlineMasks[n%inlineKeyBytes]
+	mask := &inlineMasks[n]
 	return inlineKey{
-		low:  binary.LittleEndian.Uint64(padded[:]) & mask.low,
-		high: binary.LittleEndian.Uint64(padded[8:])&mask.high | uint64(n)<<lengthShift,
+		low:    binary.LittleEndian.Uint64(padded[:]) & mask.low,
+		middle: binary.LittleEndian.Uint64(padded[8:]) & mask.middle,
+		high:   binary.LittleEndian.Uint64(padded[16:])&mask.high | uint64(n)<<lengthShift,
 	}
 }
 
@@ -141,7 +181,7 @@ func (t *inlineTable) lookup(keys []inlineKey, out []uint32, missed *[missedMax]
 	simd.PrefetchSlots(slots, hashes[:len(keys)])
 	for i, k := range keys {
 		s := &slots[hashes[i]&mask]
-		differs := (s.low ^ k.low) | (s.high ^ k.high)
+		differs := (s.low ^ k.low) | (s.middle ^ k.middle) | (s.high ^ k.high)
 		if s.id == 0 {
 			differs = 1
 		}
@@ -163,7 +203,7 @@ func (t *inlineTable) number(k inlineKey) uint32 {
 	}
 	t.used++
 	*s = inlineSlot{inlineKey: k, id: uint32(t.used)}
-	if old := t.slots; 2*t.used > len(old) {
+	if old := t.slots; 2*t.used > len(old) || len(old) < sparseSlotsMax && sparseRatio*t.used > len(old) {
 		t.slots = make([]inlineSlot, moreSlots(len(old)))
 		for _, s := range old {
 			if s.id != 0 {
@@ -194,9 +234,7 @@ func (t *inlineTable) stringHashes() (hashes []uint64, null uint32) {
 		case s.inlineKey == inlineNull:
 			null = s.id
 		default:
-			binary.LittleEndian.PutUint64(padded[:], s.low)
-			binary.LittleEndian.PutUint64(padded[8:], s.high)
-			hashes[s.id-1] = xxh3.Hash(padded[:s.high>>lengthShift])
+			hashes[s.id-1] = xxh3.Hash(s.appendTo(padded[:0]))
 		}
 	}
 	return hashes, null

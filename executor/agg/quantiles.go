@@ -336,28 +336,39 @@ func quickselect[T cmp.Ordered](items []T, rank int) T {
 	for tries := 2 * bits.Len(uint(len(items))); len(items) > 16 && tries > 0; tries-- {
 		a, b, c := items[0], items[len(items)/2], items[len(items)-1]
 		pivot := max(min(a, b), min(max(a, b), c))
-		i, j := 0, len(items)-1
-		for i <= j {
-			for items[i] < pivot {
-				i++
-			}
-			for items[j] > pivot {
-				j--
-			}
-			if i <= j {
-				items[i], items[j] = items[j], items[i]
-				i, j = i+1, j-1
+		n := partition(items, pivot, false)
+		if n == 0 { // the pivot is the least item
+			if n = partition(items, pivot, true); rank < n {
+				return pivot
 			}
 		}
-		switch {
-		case rank <= j:
-			items = items[:j+1]
-		case rank >= i:
-			items, rank = items[i:], rank-i
-		default:
-			return pivot
+		if rank < n {
+			items = items[:n]
+		} else {
+			items, rank = items[n:], rank-n
 		}
 	}
 	slices.Sort(items)
 	return items[rank]
+}
+
+// partition moves the items below the pivot to the front, or else those that equal it, and returns their number. For numbers it has no
+// branch on their values.
+func partition[T cmp.Ordered](items []T, pivot T, equal bool) (n int) {
+	for i, v := range items {
+		items[i], items[n] = items[n], v
+		if equal {
+			n += boolToInt(v == pivot)
+		} else {
+			n += boolToInt(v < pivot)
+		}
+	}
+	return n
+}
+
+func boolToInt(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
 }

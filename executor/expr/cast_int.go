@@ -16,7 +16,7 @@ import (
 func castFromNumbers() functions {
 	return functions{
 		tipb.ScalarFuncSig_CastIntAsInt:      {spec: "i:i", total: true, row: castIntAsInt},
-		tipb.ScalarFuncSig_CastIntAsReal:     {spec: "i:r", total: true, row: castIntAsReal},
+		tipb.ScalarFuncSig_CastIntAsReal:     {spec: "i:r", total: true, bind: bindIntAsReal},
 		tipb.ScalarFuncSig_CastIntAsString:   {spec: "i:s", row: castIntAsString},
 		tipb.ScalarFuncSig_CastIntAsDecimal:  {spec: "i:d", bind: bindIntAsDecimal},
 		tipb.ScalarFuncSig_CastIntAsTime:     {spec: "i:t", row: castIntAsTime},

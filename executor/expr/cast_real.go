@@ -8,6 +8,22 @@ const (
 	exactRealScale = 15
 )
 
+// bindIntAsReal converts a column of signed integers to DOUBLE in one loop.
+func bindIntAsReal(f *frame) (kernel, error) {
+	slow, single := eachRow(castIntAsReal), f.expr.FieldType.Tp == column.TypeFloat
+	return func(f *frame, rows rowset) error {
+		a := f.a[0]
+		if single || a.kind == column.Uint64 || a.isConst() || rows.sparse() || a.rows() < rows.n {
+			return slow(f, rows)
+		}
+		out := f.out.f64[:rows.n]
+		for i, x := range a.i64[:rows.n] {
+			out[i] = float64(x)
+		}
+		return nil
+	}, nil
+}
+
 // bindDecimalAsReal converts a column of decimals of up to 128 bits in one loop. A batch with larger coefficients is converted
 // row by row.
 func bindDecimalAsReal(f *frame) (kernel, error) {

@@ -3,6 +3,7 @@ package expr
 import (
 	"bytes"
 	"encoding/binary"
+	"math/bits"
 	"unicode/utf8"
 
 	"github.com/scree-db/scree/codec/value"
@@ -118,13 +119,21 @@ func (c *chars) count(s []byte) int {
 	return runeCount(s)
 }
 
-// runeCount is utf8.RuneCount, but skips leading ASCII characters eight at a time.
+// runeCount is utf8.RuneCount, which copies any text that is not ASCII. It counts the continuation bytes of valid text eight at a time.
 func runeCount(s []byte) int {
-	n := 0
-	for n+8 <= len(s) && binary.LittleEndian.Uint64(s[n:])&0x8080808080808080 == 0 {
-		n += 8
+	const high = 0x8080808080808080
+	n, rest, seen := len(s), s, uint64(0)
+	for ; len(rest) >= 8; rest = rest[8:] {
+		w := binary.LittleEndian.Uint64(rest)
+		n, seen = n-bits.OnesCount64(w&^(w<<1)&high), seen|w
 	}
-	return n + utf8.RuneCount(s[n:])
+	for _, b := range rest {
+		n, seen = n-int(b&^(b<<1)>>7), seen|uint64(b)
+	}
+	if seen&high == 0 || utf8.Valid(s) {
+		return n
+	}
+	return utf8.RuneCount(s)
 }
 
 // cut is how many bytes the first n characters take.

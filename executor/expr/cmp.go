@@ -128,6 +128,9 @@ func bindCompare(f *frame, op compareOp) (kernel, error) {
 	if compareAsInts(f.args[0], f.args[1]) {
 		return compareInts(op, column.Int64, column.Int64), nil
 	}
+	if con, ok := f.nums[1].(*constNode); ok && evalType(f.args[0]) == etString && !con.out.null(0) {
+		return bindCompareString(f, con.out.str(0), op)
+	}
 	order, err := bindOrder(f, f.args[0], f.args[1])
 	if err != nil {
 		return nil, err
@@ -137,6 +140,22 @@ func bindCompare(f *frame, op compareOp) (kernel, error) {
 		for k := range rows.len() {
 			i := rows.at(k)
 			out[i] = op.holds(int64(order(a, b, i)))
+		}
+		return nil
+	}, nil
+}
+
+// bindCompareString compares with the constant y, as a selection does.
+func bindCompareString(f *frame, y []byte, op compareOp) (kernel, error) {
+	c, err := f.collator()
+	if err != nil {
+		return nil, err
+	}
+	test := testString(c, y, op)
+	return func(f *frame, rows rowset) error {
+		for k := range rows.len() {
+			i := rows.at(k)
+			f.out.i64[i] = b2i(test(f.a[0].str(i)))
 		}
 		return nil
 	}, nil
@@ -179,19 +198,32 @@ func compareInts(op compareOp, ka, kb column.Kind) kernel {
 
 // compareIntsWith compares with a constant, which stands on the right side most of the time.
 func compareIntsWith(op compareOp, flip uint64, a []int64, with uint64, rows rowset, out []int64) {
-	y := with ^ flip
+	low, span, invert := op.interval(with ^ flip)
+	low ^= flip
 	if rows.sel != nil {
 		for _, i := range rows.sel {
-			x := uint64(a[i]) ^ flip
-			out[i] = op.holds(b2i(x > y) - b2i(x < y))
+			out[i] = b2i(uint64(a[i])-low <= span) ^ invert
 		}
 		return
 	}
 	a, out = a[:rows.n], out[:rows.n]
 	for i, v := range a {
-		x := uint64(v) ^ flip
-		out[i] = op.holds(b2i(x > y) - b2i(x < y))
+		out[i] = b2i(uint64(v)-low <= span) ^ invert
 	}
+}
+
+// interval returns the words for which the comparison with y holds, or with invert 1 those for which it does not.
+func (op compareOp) interval(y uint64) (low, span uint64, invert int64) {
+	if op&opEQ == 0 {
+		op, invert = op^7, 1
+	}
+	switch op {
+	case opLE:
+		return 0, y, invert
+	case opGE:
+		return y, ^y, invert
+	}
+	return y, 0, invert
 }
 
 func denseCompareInts(op compareOp, flip uint64, a, b, out []int64) {

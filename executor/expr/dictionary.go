@@ -74,6 +74,28 @@ func (e *dictionaryNode) eval(in *input) (*vec, error) {
 	return &e.out, nil
 }
 
+// evalCoded returns strings with the codes of the column and a new dictionary, or nil if they have no such form.
+func (e *dictionaryNode) evalCoded(in *input) (arrow.Array, error) {
+	if evalType(e.typ()) != etString || column.KindOf(e.typ()) != column.Bytes {
+		return nil, nil
+	}
+	c, results, err := e.entryResults(in)
+	if results == nil || c.Len() != in.n || c.NullN() > 0 {
+		return nil, err
+	}
+	lengths, slots, size := make([]byte, c.Entries()), make([]byte, c.Entries()*column.SlotBytes), 0
+	for code := range lengths {
+		if results.null(code) || len(results.str(code)) > column.SlotBytes {
+			return nil, nil
+		}
+		lengths[code] = byte(copy(slots[code*column.SlotBytes:], results.str(code)))
+	}
+	for _, code := range c.Codes {
+		size += int(lengths[code])
+	}
+	return column.NewCoded(c.Codes, lengths, slots, size, nil, 0), nil
+}
+
 // selector selects the rows of a condition by their codes, without a result for each row.
 func (e *dictionaryNode) selector() selectFn {
 	if evalType(e.typ()) != etInt {

@@ -77,3 +77,28 @@ func TestDictionarySelectionMatchesPlainColumn(t *testing.T) {
 		}
 	}
 }
+
+// A function of a dictionary-encoded column keeps the codes, unless a result is NULL or too long for a dictionary.
+func TestDictionaryResultsStayEncoded(t *testing.T) {
+	text, cells := ft(t, "varchar"), make([]string, 100)
+	for i := range cells {
+		cells[i] = []string{"Été", "éTÉ", "41", ""}[i%4]
+	}
+	plain := buildColumn(t, text, cells)
+	for e, encoded := range map[*tipb.Expr]bool{
+		call(tipb.ScalarFuncSig_LowerUTF8, text, colRef(0)):           true,
+		call(tipb.ScalarFuncSig_Repeat, text, colRef(0), intConst(7)): false,
+		call(tipb.ScalarFuncSig_FromBase64, text, colRef(0)):          false,
+	} {
+		eval := func(a arrow.Array) arrow.Array {
+			x, err := Compile(e, []*tipb.FieldType{text}, &Context{})
+			require.NoError(t, err)
+			got, err := x.EvalEncoded(column.Batch{Cols: []arrow.Array{a}, Rows: len(cells)})
+			require.NoError(t, err)
+			return got
+		}
+		got := eval(columntest.Encode(plain))
+		require.Equal(t, encoded, column.IsEncoded(got), e.Sig)
+		require.Equal(t, eval(plain).String(), got.String(), e.Sig)
+	}
+}

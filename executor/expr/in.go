@@ -28,8 +28,9 @@ type memberFn func(v *vec, i int) bool
 
 // members is a set of constants.
 type members struct {
-	has   memberFn      // nil: there are none
-	dense *denseMembers // the same, where they are integers close together
+	selector func(col *columnNode, invert bool) selectFn // nil except for strings
+	has      memberFn                                    // nil: there are none
+	dense    *denseMembers                               // the same, where they are integers close together
 }
 
 // inNode is x IN (list). Constants of the list are in a set; what is not constant is compared one by one. The result is
@@ -119,6 +120,9 @@ func (n *inNode) selector() selectFn {
 	col, ok := n.nums[0].(*columnNode)
 	if !ok || len(n.others) > 0 || n.member.has == nil || n.invert && n.null {
 		return nil
+	}
+	if n.member.selector != nil {
+		return n.member.selector(col, n.invert)
 	}
 	return func(in *input, dst []int32) ([]int32, error) {
 		e, err := in.encoded(col.offset)
@@ -293,11 +297,22 @@ func memberStrings(f *frame, consts []*constNode) (members, error) {
 		set[string(key(nil, k.out.str(0)))] = struct{}{}
 	}
 	var buf []byte
-	return members{has: func(v *vec, i int) bool {
-		buf = key(buf, v.str(i))
+	test := func(s []byte) bool {
+		buf = key(buf, s)
 		_, ok := set[string(buf)]
 		return ok
-	}}, nil
+	}
+	prepare := func() rowFilter {
+		list := make([][]byte, len(consts))
+		for i, k := range consts {
+			list[i] = k.out.str(0)
+		}
+		return equalityFilter(c, list...)
+	}
+	return members{
+		has:      func(v *vec, i int) bool { return test(v.str(i)) },
+		selector: func(col *columnNode, invert bool) selectFn { return selectFiltered(f.ctx, col, test, invert, prepare) },
+	}, nil
 }
 
 // keyOf gives a function from strings to bytes that are equal if and only if the strings are. It may use buf's memory.

@@ -60,6 +60,7 @@ func newLike(s *callSite, ignoreCase bool) (node, error) {
 		if err := n.chars.meter.finish(); err != nil {
 			return nil, err
 		}
+		n.run = withPrefilter(n.run, 0, func() int64 { return b2i(n.invert) }, n.newSearch)
 	}
 	n.sel = n.selector()
 	return n, nil
@@ -133,11 +134,7 @@ func (n *likeNode) selector() selectFn {
 	if !ok || !n.constant || len(n.last) > shortPattern { // a selector cannot report an interruption
 		return nil
 	}
-	test := n.match
-	if n.invert {
-		test = func(s []byte) bool { return !n.match(s) }
-	}
-	return n.withSearch(col, selectByTest(col, test))
+	return selectFiltered(n.ctx, col, n.match, n.invert, n.newSearch)
 }
 
 // likePart is what stands between two '%': literal text, or text with '_' in it.

@@ -365,6 +365,10 @@ func (p *program) EvalEncoded(b column.Batch) (arrow.Array, error) {
 		if e, err := p.in.encoded(root.offset); err != nil || e != nil && e.Len() == b.Rows {
 			return e, err
 		}
+	case *dictionaryNode:
+		if c, err := root.evalCoded(&p.in); err != nil || c != nil {
+			return c, err
+		}
 	case *callNode:
 		if root.words == nil {
 			break

@@ -4,15 +4,19 @@ import (
 	"bytes"
 	"regexp/syntax"
 	"slices"
+	"sync"
+	"unicode"
 	"unicode/utf8"
+
+	"github.com/scree-db/scree/internal/chartable"
 )
 
 // literalPrefilter is the literal prefilter of a regular expression: every match contains at least one of the literals. A substring
 // search takes a twentieth of the time of the regular expression, and most rows of a table contain none of them. The prefilter
-// applies if the pattern requires one of at most maxLiterals ASCII literals.
+// applies if the pattern requires one of at most maxLiterals literals.
 type literalPrefilter struct {
-	list   [][]byte // ASCII only
-	folded bool     // the literals are lower-case, and match in any case
+	list   [][]byte
+	folded bool // the literals have passed appendCaseFolded, and match in any case
 	lower  []byte
 }
 
@@ -31,7 +35,7 @@ func newLiteralPrefilter(text string) *literalPrefilter {
 	}
 	if w.folded {
 		for i, word := range w.list {
-			w.list[i] = bytes.ToLower(word)
+			w.list[i] = appendCaseFolded(nil, word)
 		}
 	}
 	return w
@@ -42,8 +46,8 @@ func newLiteralPrefilter(text string) *literalPrefilter {
 func (w *literalPrefilter) requiredLiterals(re *syntax.Regexp) (list [][]byte) {
 	switch re.Op {
 	case syntax.OpLiteral:
-		if slices.Max(re.Rune) < utf8.RuneSelf {
-			w.folded = w.folded || re.Flags&syntax.FoldCase != 0
+		if !slices.Contains(re.Rune, utf8.RuneError) { // which also matches an invalid byte
+			w.folded = w.folded || re.Flags&syntax.FoldCase != 0 && slices.ContainsFunc(re.Rune, hasCase)
 			return [][]byte{[]byte(string(re.Rune))}
 		}
 	case syntax.OpCapture, syntax.OpPlus:
@@ -82,16 +86,30 @@ func (w *literalPrefilter) excludes(text []byte) bool {
 		return false
 	}
 	if w.folded {
-		w.lower = resize(w.lower, len(text))
-		for i, c := range text {
-			if c >= utf8.RuneSelf { // non-ASCII can fold to ASCII: the Kelvin sign matches k
-				return false
-			}
-			if w.lower[i] = c; c-'A' <= 'Z'-'A' {
-				w.lower[i] += 'a' - 'A'
-			}
-		}
+		w.lower = appendCaseFolded(w.lower[:0], text)
 		text = w.lower
 	}
 	return !slices.ContainsFunc(w.list, func(word []byte) bool { return bytes.Contains(text, word) })
 }
+
+// isEastAsian reports whether r lies in the blocks of kana, Han or Hangul, which have no case. That saves a search in Unicode's tables.
+func isEastAsian(r rune) bool { return r >= 0x3000 && r < 0xa000 || r >= 0xac00 && r < 0xd800 }
+
+func hasCase(r rune) bool { return !isEastAsian(r) && unicode.SimpleFold(r) != r }
+
+// appendLeastCase appends the least character that a regular expression matches with r if it ignores case.
+func appendLeastCase(dst []byte, r rune) []byte {
+	least := r
+	if hasCase(r) {
+		for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
+			least = min(least, other)
+		}
+	}
+	return utf8.AppendRune(dst, least)
+}
+
+var leastCases = sync.OnceValue(func() *chartable.Table {
+	return chartable.New(func(dst []byte, r rune) ([]byte, bool) { return appendLeastCase(dst, r), true })
+})
+
+func appendCaseFolded(dst, s []byte) []byte { return leastCases().Translate(dst, s, appendLeastCase) }

@@ -335,6 +335,9 @@ func selectStrings(f *frame, col *columnNode, y []byte, op compareOp) selectFn {
 	if op == opNE && (len(y) == 0 || !c.CaseInsensitive() && c.PadSpace() && len(trimPadding(y)) == 0) {
 		return selectFilled(col, test, isBytewise(c) || !c.CaseInsensitive() && c.PadSpace())
 	}
+	if op == opEQ {
+		return selectFiltered(f.ctx, col, test, false, func() rowFilter { return equalityFilter(c, y) })
+	}
 	return selectByTest(col, test)
 }
 
@@ -379,10 +382,14 @@ func testString(c value.Collator, y []byte, op compareOp) stringTest {
 		return func(x []byte) bool { return (string(trimPadding(x)) == string(y)) == (op == opEQ) }
 	default:
 		text := textbatch.For(c)
-		first := text.Head(y)
+		prefix := value.KeyPrefix(value.Compact(c), y, 0, math.MaxUint64, new([]byte))
 		return func(x []byte) bool {
-			if head := text.Head(x); head != first && head != 0 && (first != 0 || len(y) == 0) {
-				return op.holds(2*b2i(head > first)-1) != 0
+			b := text.Bounds(x)
+			if order := b2i(b.Low() > prefix) - b2i(b.High() < prefix); order != 0 {
+				return op.holds(order) != 0
+			}
+			if string(x) == string(y) {
+				return op&opEQ != 0
 			}
 			return op.holds(int64(c.Compare(x, y))) != 0
 		}

@@ -205,7 +205,12 @@ var lowerText, upperText = caseMapping(unicode.ToLower), caseMapping(unicode.ToU
 
 // caseMapping returns a function that appends s with each character converted.
 func caseMapping(convert func(rune) rune) func(dst, s []byte) []byte {
-	appendOne := func(dst []byte, r rune) []byte { return utf8.AppendRune(dst, convert(r)) }
+	appendOne := func(dst []byte, r rune) []byte {
+		if !isEastAsian(r) {
+			r = convert(r)
+		}
+		return utf8.AppendRune(dst, r)
+	}
 	table := sync.OnceValue(func() *chartable.Table {
 		return chartable.New(func(dst []byte, r rune) ([]byte, bool) { return appendOne(dst, r), true })
 	})

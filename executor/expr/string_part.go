@@ -10,7 +10,7 @@ func runes(s []byte, binary bool) int {
 	if binary {
 		return len(s)
 	}
-	return utf8.RuneCount(s)
+	return runeCount(s)
 }
 
 func leftRow(binary bool) rowFn {
@@ -48,14 +48,14 @@ func reverseRow(binary bool) rowFn {
 func substringRow(binary bool) rowFn {
 	return func(f *frame, i int) error {
 		s, pos := f.a[0].str(i), f.a[1].int(i)
-		n := runes(s, binary)
+		n := len(s) // a position beyond the last character leaves nothing either
 		limit := n
 		if len(f.a) == 3 {
 			limit = f.count(2, i)
 		}
 		switch {
 		case f.a[1].negInt(i):
-			if pos += int64(n); pos < 0 {
+			if pos += int64(runes(s, binary)); pos < 0 {
 				return f.put(i, nil)
 			}
 		case pos < 1 || pos > int64(n):

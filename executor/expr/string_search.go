@@ -39,7 +39,7 @@ func (l locateForm) bind(f *frame) (kernel, error) {
 	if err != nil {
 		return nil, err
 	}
-	return eachRow(func(f *frame, i int) error {
+	run := eachRow(func(f *frame, i int) error {
 		sub, s := f.a[0].str(i), f.a[1].str(i)
 		if l.swapped {
 			sub, s = s, sub
@@ -55,7 +55,12 @@ func (l locateForm) bind(f *frame) (kernel, error) {
 			return f.setInt(i, 0)
 		}
 		return f.setInt(i, from+at+1)
-	}), nil
+	})
+	at := int(b2i(l.swapped))
+	if sub, ok := f.nums[at].(*constNode); ok && !sub.out.null(0) {
+		run = withPrefilter(run, 1-at, func() int64 { return 0 }, func() rowFilter { return c.substringFilter(sub.out.str(0)) })
+	}
+	return run, nil
 }
 
 // bindFindInSet is the position of a string in a comma-separated list.

@@ -14,7 +14,7 @@ import (
 // timeFunctions take dates apart. Those that need a real day give NULL for a date with a zero month or day.
 func timeFunctions() functions {
 	return functions{
-		tipb.ScalarFuncSig_Year:             {spec: "t:i", total: true, bind: bindPart(value.Time.Year)},
+		tipb.ScalarFuncSig_Year:             {spec: "t:i", total: true, bind: bindYear},
 		tipb.ScalarFuncSig_Month:            {spec: "t:i", total: true, bind: bindPart(value.Time.Month)},
 		tipb.ScalarFuncSig_DayOfMonth:       {spec: "t:i", total: true, bind: bindPart(value.Time.Day)},
 		tipb.ScalarFuncSig_Quarter:          {spec: "t:i", total: true, bind: bindPart(value.Time.Quarter)},
@@ -55,6 +55,21 @@ func timeFunctions() functions {
 // bindPart binds a function that extracts a field of a date or time.
 func bindPart[T value.Time | value.Duration](field func(T) int) func(*frame) (kernel, error) {
 	return func(*frame) (kernel, error) { return mapTemporal(field), nil }
+}
+
+// bindYear is bindPart for the field by which whole tables are filtered most often. Its loop has no call.
+func bindYear(*frame) (kernel, error) {
+	sparse := mapTemporal(value.Time.Year)
+	return func(f *frame, rows rowset) error {
+		if rows.sel != nil || f.a[0].isConst() {
+			return sparse(f, rows)
+		}
+		out := f.out.i64[:rows.n]
+		for i, x := range f.a[0].i64[:rows.n] {
+			out[i] = int64(value.Time(x).Year())
+		}
+		return nil
+	}, nil
 }
 
 // mapTemporal returns the kernel of a function of one temporal argument that neither fails nor warns.

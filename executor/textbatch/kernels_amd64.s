@@ -184,3 +184,163 @@ done:
 	MOVQ SI, ret+32(FP)
 	VZEROUPPER
 	RET
+
+// NIBBLES sets Y2 to the bits that the tables low and high have for both nibbles of x.
+#define NIBBLES(x, low, high) \
+	VPSRLW  $4, x, Y3;    \
+	VPAND   Y15, x, Y2;   \
+	VPAND   Y15, Y3, Y3;  \
+	VPSHUFB Y2, low, Y2;  \
+	VPSHUFB Y3, high, Y3; \
+	VPAND   Y3, Y2, Y2
+
+// STAGE advances the positions in AX over the continuation bytes in DX, and keeps those of class k.
+#define STAGE(k, carry) \
+	VPADDB    Y4, Y4, Y4;                       \
+	VPMOVMSKB Y4, BX;                           \
+	LEAQ      (DX)(AX*2), AX;                   \
+	ADDQ      AX, carry;                        \
+	MOVL      (classPattern_begins+4*k)(R8), AX; \
+	ORL       carry, AX;                        \
+	SHRQ      $32, carry;                       \
+	ANDL      BX, AX
+
+// func skipClasses(text *byte, n int, p *classPattern) int
+// No continuation byte is in a class, so at most one position advances to each character.
+TEXT ·skipClasses(SB), NOSPLIT, $0-32
+	MOVQ           text+0(FP), SI
+	MOVQ           n+8(FP), CX
+	MOVQ           p+16(FP), R8
+	XORL           R9, R9
+	XORL           R10, R10
+	XORL           R11, R11
+	VBROADCASTI128 (classPattern_first+nibbles_low)(R8), Y8
+	VBROADCASTI128 (classPattern_first+nibbles_high)(R8), Y9
+	VBROADCASTI128 (classPattern_second+nibbles_low)(R8), Y10
+	VBROADCASTI128 (classPattern_second+nibbles_high)(R8), Y11
+	SPLAT(0xc0, X12, Y12)
+	SPLAT(0x60, X13, Y13)
+	SPLAT(0x70, X14, Y14)
+	SPLAT(0x0f, X15, Y15)
+
+loop:
+	PREFETCHT0 1024(SI)
+	VMOVDQU    (SI), Y0
+	VMOVDQU    1(SI), Y1
+	NIBBLES(Y0, Y8, Y9)
+	VMOVDQA    Y2, Y4
+	NIBBLES(Y1, Y10, Y11)
+	VPAND      Y2, Y4, Y4
+	VPSLLW     $4, Y4, Y2
+	VPOR       Y2, Y4, Y4  // the high four bits of a byte have its classes
+	VPSUBUSB   Y13, Y0, Y5 // negative for the lead bytes of three or four
+	VPMOVMSKB  Y5, AX
+	TESTL      AX, AX
+	JNZ        wide
+
+stages:
+	VPCMPGTB  Y0, Y12, Y2
+	VPMOVMSKB Y2, DX
+	VPMOVMSKB Y4, AX
+	STAGE(1, R9)
+	STAGE(2, R10)
+	STAGE(3, R11)
+	JNZ       found
+	ADDQ      $32, SI
+	DECQ      CX
+	JNZ       loop
+	JMP       done
+
+wide:
+	VPAND          Y15, Y1, Y1
+	VBROADCASTI128 (classPattern_middle+nibbles_low)(R8), Y6
+	VPSHUFB        Y1, Y6, Y1
+	VPAND          Y15, Y0, Y2
+	VBROADCASTI128 (classPattern_lead+nibbles_low)(R8), Y6
+	VPSHUFB        Y2, Y6, Y2
+	VPAND          Y2, Y1, Y1
+	VMOVDQU        2(SI), Y2
+	VBROADCASTI128 (classPattern_last+nibbles_low)(R8), Y6
+	VBROADCASTI128 (classPattern_last+nibbles_high)(R8), Y7
+	NIBBLES(Y2, Y6, Y7)
+	VPAND          Y2, Y1, Y1
+	VPBLENDVB      Y5, Y1, Y4, Y4
+	VPSUBUSB       Y14, Y0, Y5 // negative for the lead bytes of four
+	VPXOR          Y2, Y2, Y2
+	VPCMPGTB       Y5, Y2, Y5
+	VPOR           Y5, Y4, Y4
+	JMP            stages
+
+found:
+	BSFL AX, AX
+	ADDQ AX, SI
+
+done:
+	SUBQ text+0(FP), SI
+	MOVQ SI, ret+24(FP)
+	VZEROUPPER
+	RET
+
+// func translateWide(keys, text *byte, positions *position, n int, l *wideLookups)
+// A bitmap has the starts of the characters, so no iteration waits for the length of the previous one.
+TEXT ·translateWide(SB), NOSPLIT, $0-40
+	MOVQ keys+0(FP), DI
+	MOVQ text+8(FP), SI
+	MOVQ positions+16(FP), DX
+	MOVQ n+24(FP), R13
+	MOVQ l+32(FP), R8
+	XORL R10, R10 // the position
+	XORL R11, R11 // where the next character must begin
+	SPLAT(0xbf, X12, Y12)
+
+block:
+	VMOVDQU   (SI), Y0
+	VMOVDQU   32(SI), Y1
+	VPCMPGTB  Y12, Y0, Y0
+	VPCMPGTB  Y12, Y1, Y1
+	VPMOVMSKB Y0, AX
+	VPMOVMSKB Y1, R9
+	SHLQ      $32, R9
+	ORQ       AX, R9
+	JZ        next
+	PCALIGN   $32
+
+character:
+	TZCNTQ R9, R12
+	CMPL   R12, R11
+	JNE    fail
+
+lookup:
+	MOVL    R10, (DX)(R12*4)
+	MOVBLZX (SI)(R12*1), BX
+	MOVBLZX 1(SI)(R12*1), AX
+	MOVBLZX 2(SI)(R12*1), CX
+	ANDL    $0x3f, AX
+	ANDL    $0x3f, CX
+	SHLL    $6, AX
+	ORL     CX, AX
+	MOVL    (wideLookups_leads+4)(R8)(BX*8), CX
+	SHRXL   CX, AX, AX
+	ADDL    wideLookups_leads(R8)(BX*8), AX
+	MOVQ    wideLookups_chars(R8)(AX*8), BX
+	MOVWLZX R10, CX
+	MOVQ    BX, (DI)(CX*1)
+	MOVBLZX (wideLookups_chars+wideChar_keyBytes)(R8)(AX*8), CX
+	MOVBLZX (wideLookups_chars+wideChar_inBytes)(R8)(AX*8), R11
+	ADDL    CX, R10
+	ADDL    R12, R11
+	BLSRQ   R9, R9
+	JNZ     character
+
+next:
+	ADDQ $const_blockBytes, SI
+	ADDQ $(const_blockBytes*position__size), DX
+	SUBL $const_blockBytes, R11
+	DECQ R13
+	JNZ  block
+	VZEROUPPER
+	RET
+
+fail:
+	ADDL $(1<<(8*position_failed)), R10
+	JMP  lookup

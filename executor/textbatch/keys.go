@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/bits"
+	"strings"
 	"sync"
 	"unicode/utf8"
 
@@ -15,9 +16,13 @@ const (
 	chunkBytes = 32
 	// windowBytes is how much text is translated at a time. It fits in the first-level cache together with its keys.
 	windowBytes = 8 << 10
-	// pauseBytes is how much text is left to the collator after a window in which more than 1/failedShare of the chunks failed.
-	pauseBytes  = 8 * windowBytes
-	failedShare = 4
+	// blockBytes is the step of translateWide.
+	blockBytes = 2 * chunkBytes
+	// wideBytes is how much text goes to translateWide from a window on in which more than 1/failedShare of the chunks failed.
+	wideBytes   = 16 * windowBytes
+	failedShare = 8
+	// paddedBytes is the most that a kernel reads.
+	paddedBytes = windowBytes + blockBytes + 2
 )
 
 // chunk describes the translation of chunkBytes of a window.
@@ -27,20 +32,26 @@ type chunk struct {
 	failed uint16 // the number of earlier chunks that were not translated
 }
 
+// position maps the start of a character in a window to the keys.
+type position struct {
+	start  uint16 // in Keys.keys
+	failed uint16 // the number of earlier characters that were not translated
+}
+
 // Keys returns the compact sort keys of strings that lie next to each other. It suits callers that need most of them, in ascending
 // order. It is not safe for concurrent use.
 type Keys struct {
 	table *Table
 	data  []byte
-	// data[from:to] is the window. No other is translated before the offset resume.
-	from, to, resume int
-	size             int // of the window's keys
-	scratch          []byte
+	// data[from:to] is the window. positions describes it if it begins before wideUntil, and otherwise chunks does.
+	from, to, wideUntil int
+	scratch             []byte
 
 	// text has the window and then spaces.
-	text   [windowBytes + 2*chunkBytes]byte
-	keys   [windowBytes + 2*chunkBytes]byte
-	chunks [windowBytes/chunkBytes + 2]chunk
+	text      [paddedBytes]byte
+	keys      [wideKeyMax*paddedBytes + 8]byte // an invalid byte may get the longest key
+	chunks    [windowBytes/chunkBytes + 2]chunk
+	positions [paddedBytes]position
 }
 
 var freeKeys = sync.Pool{New: func() any { return new(Keys) }}
@@ -48,9 +59,7 @@ var freeKeys = sync.Pool{New: func() any { return new(Keys) }}
 // Keys prepares for the strings in data. The caller releases the result.
 func (t *Table) Keys(data []byte) *Keys {
 	k := freeKeys.Get().(*Keys)
-	if k.table, k.data, k.from, k.to, k.resume = t, data, 0, -1, 0; t.lookups == nil {
-		k.resume = len(data) + 1
-	}
+	k.table, k.data, k.from, k.to, k.wideUntil = t, data, 0, -1, 0
 	return k
 }
 
@@ -64,21 +73,19 @@ func (k *Keys) Release() {
 
 // Of returns the key of data[from:to]. It is valid until the next call.
 func (k *Keys) Of(from, to int32) []byte {
-	if int(from) >= k.resume {
-		if key, ok := k.translated(from, to); ok {
-			return key
-		}
+	if key, ok := k.translated(from, to); ok {
+		return key
 	}
 	k.scratch = k.table.coll.AppendKey(k.scratch[:0], k.data[from:to])
 	return k.scratch
 }
 
-// Prefix returns the value.KeyPrefix of data[from:to].
-func (k *Keys) Prefix(from, to int32) uint64 {
+// Prefix returns the value.KeyPrefix of data[from:to]. If it is exact, it determines the key.
+func (k *Keys) Prefix(from, to int32) (_ uint64, exact bool) {
 	if key, ok := k.translated(from, to); ok {
-		return binary.BigEndian.Uint64(key[:8]) &^ (math.MaxUint64 >> (8 * len(key)))
+		return binary.BigEndian.Uint64(key[:8]) &^ (math.MaxUint64 >> (8 * len(key))), len(key) == 0 || len(key) <= 8 && key[len(key)-1] != 0
 	}
-	return value.KeyPrefix(k.table.coll, k.data[from:to], 0, math.MaxUint64, &k.scratch)
+	return value.KeyPrefix(k.table.coll, k.data[from:to], 0, math.MaxUint64, &k.scratch), false
 }
 
 // translated is Of for the strings that the kernel translates. Their keys have a spare capacity of at least eight bytes.
@@ -86,25 +93,26 @@ func (k *Keys) translated(from, to int32) (key []byte, ok bool) {
 	for k.table.pad && to > from && k.data[to-1] == ' ' {
 		to--
 	}
-	start, end, ok := k.locate(int(from), int(to))
-	return k.keys[start:end], ok
-}
-
-// locate returns the bounds in k.keys of the translation of data[from:to], including trailing spaces.
-func (k *Keys) locate(from, to int) (start, end int, ok bool) {
-	if from < k.from || to > k.to {
-		if from < k.resume || to-from > windowBytes {
-			return 0, 0, false
+	if int(from) < k.from || int(to) > k.to {
+		if k.table.lookups == nil || to-from > windowBytes {
+			return nil, false
 		}
-		k.moveWindow(from)
+		k.moveWindow(int(from))
 	}
-	i, j := uint(from-k.from), uint(to-k.from)
+	i, j := uint(int(from)-k.from), uint(int(to)-k.from)
+	// The kernels validate the window as a whole, in which two invalid strings may form a character.
+	if !utf8.RuneStart(k.text[i]) || !utf8.RuneStart(k.text[j]) {
+		return nil, false
+	}
+	if k.from < k.wideUntil {
+		first, last := k.positions[i], k.positions[j]
+		return k.keys[first.start:last.start], first.failed == last.failed
+	}
 	first, last := &k.chunks[i/chunkBytes], &k.chunks[j/chunkBytes]
-	// The kernel validates the window as a whole, in which two invalid strings may form a character.
-	if first.failed != k.chunks[j/chunkBytes+1].failed || !utf8.RuneStart(k.text[i]) || !utf8.RuneStart(k.text[j]) {
-		return 0, 0, false
+	if first.failed != k.chunks[j/chunkBytes+1].failed {
+		return nil, false
 	}
-	return first.position(i), last.position(j), true
+	return k.keys[first.position(i):last.position(j)], true
 }
 
 // position maps an offset in the window, which lies in c, to one in the keys.
@@ -114,12 +122,17 @@ func (c *chunk) position(at uint) int {
 
 // moveWindow translates the window that begins at from.
 func (k *Keys) moveWindow(from int) {
-	const spaces = "                                 " // a chunk and the byte after it
 	n := copy(k.text[:windowBytes], k.data[from:])
-	copy(k.text[n:], spaces)
-	count := n/chunkBytes + 1
-	translate(&k.keys[0], &k.text[0], &k.chunks[0], count, k.table.lookups)
-	if k.from, k.to, k.size = from, from+n, int(k.chunks[count].start); failedShare*int(k.chunks[count].failed) > count {
-		k.resume = k.to + pauseBytes
+	copy(k.text[n:], padding)
+	if k.from, k.to = from, from+n; from >= k.wideUntil {
+		count := n/chunkBytes + 1
+		translate(&k.keys[0], &k.text[0], &k.chunks[0], count, k.table.lookups)
+		if failedShare*int(k.chunks[count].failed) <= count {
+			return
+		}
+		k.wideUntil = from + wideBytes
 	}
+	translateWide(&k.keys[0], &k.text[0], &k.positions[0], n/blockBytes+1, k.table.wide())
 }
+
+var padding = strings.Repeat(" ", paddedBytes-windowBytes)

@@ -2,116 +2,92 @@ package textbatch
 
 import (
 	"bytes"
+	"slices"
 
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/simd"
 )
 
-// Search finds the strings of a batch that may contain a literal. It is immutable.
-//
-// In a collation, characters match one by one if their keys are equal. The key of a translated string then contains that of the
-// literal. The converse does not hold, as for ß and ss, so the caller tests each candidate.
+// Search finds the strings of a batch that may contain a literal. The caller tests each candidate. It is not safe for concurrent use.
 type Search struct {
-	table  *Table // nil if characters match by their bytes
-	needle []byte
+	// scanners look for different parts of the literal. The first batch leaves only the most selective one.
+	scanners []scanner
 }
 
-// needleMax bounds the work at each position.
-const needleMax = 32
+// scanner returns a position at or after from, such that no match lies entirely between the two.
+type scanner func(text []byte, from int) int
 
-// NewSearch returns nil if there is no search that is faster than testing each string. t is nil for bytes.
-func NewSearch(t *Table, literal []byte) *Search {
-	if !simd.Accelerated() || t != nil && t.lookups == nil {
+const (
+	// needleMax bounds the bytes of the literal that are searched for.
+	needleMax = 32
+	// searchBytes bounds a call of a kernel, because the runtime cannot preempt assembly.
+	searchBytes = 64 << 10
+	// sampleRows is the number of rows on which scanners are compared.
+	sampleRows = 256
+)
+
+// NewSearch returns nil if there is no search that is faster than testing each string. In a collation, characters match one by one
+// if their sort keys are equal. c is nil for bytes.
+func NewSearch(c value.Collator, literal []byte) *Search {
+	literal = literal[:min(len(literal), needleMax)]
+	var scanners []scanner
+	switch {
+	case !simd.Accelerated() || c != nil && !value.HasPrefixKeys(c):
+	case c != nil:
+		scanners = classesOf(c).scanners(literal)
+	case len(literal) >= 2:
+		scanners = append(scanners, needle(bytes.Clone(literal)).next)
+	}
+	if scanners == nil {
 		return nil
 	}
-	if literal = literal[:min(len(literal), needleMax)]; t != nil {
-		literal = t.longestKey(literal)
-	}
-	if len(literal) < 2 {
-		return nil
-	}
-	return &Search{t, bytes.Clone(literal)}
-}
-
-// longestKey returns the longest key of adjacent characters of s that the kernel translates. It omits those that
-// equal an invalid byte, because two invalid strings may form another character in a window.
-func (t *Table) longestKey(s []byte) (longest []byte) {
-	var run []byte
-	invalid := t.coll.AppendKey(nil, []byte{0xff})
-	for _, r := range string(s) {
-		if key := t.charKey(r); key == nil || bytes.Equal(key, invalid) {
-			run = nil
-		} else if run = append(run, key...); len(run) > len(longest) {
-			longest = run
-		}
-	}
-	return longest
+	return &Search{scanners}
 }
 
 // Filter removes from ascending rows some whose strings lack the literal. Row i is data[offsets[i]:offsets[i+1]].
 func (s *Search) Filter(rows, offsets []int32, data []byte) []int32 {
-	if s.table != nil {
-		return s.filterKeys(rows, offsets, data)
+	if all, fewest := s.scanners, sampleRows+1; len(all) > 1 {
+		for i, next := range all {
+			if n := len(next.filter(slices.Clone(rows[:min(len(rows), sampleRows)]), offsets, data)); n < fewest {
+				s.scanners, fewest = all[i:i+1], n
+			}
+		}
+	}
+	return s.scanners[0].filter(rows, offsets, data)
+}
+
+func (next scanner) filter(rows, offsets []int32, data []byte) []int32 {
+	if len(rows) > 0 {
+		data = data[:offsets[rows[len(rows)-1]+1]]
 	}
 	kept, match := rows[:0], -1
 	for _, i := range rows {
 		if from := int(offsets[i]); match < from {
-			match = s.next(data, from)
+			match = next(data, from)
 		}
-		if match+len(s.needle) <= int(offsets[i+1]) {
+		if match < int(offsets[i+1]) {
 			kept = append(kept, i)
 		}
 	}
 	return kept
 }
 
-func (s *Search) filterKeys(rows, offsets []int32, data []byte) []int32 {
-	k := s.table.Keys(data)
-	defer k.Release()
-	kept, window, match := rows[:0], -1, 0
-	rejected := -1 // the strings that end at or before this offset lack the literal
-	for _, i := range rows {
-		if int(offsets[i+1]) <= rejected {
-			continue
-		}
-		from := int(offsets[i])
-		start, end, ok := k.locate(from, int(offsets[i+1]))
-		if ok && (window != k.from || match < start) {
-			window, match = k.from, s.next(k.keys[:k.size], start)
-		}
-		if !ok || match+len(s.needle) <= end {
-			kept = append(kept, i)
-		} else {
-			rejected = k.translatedUntil(from, match)
-		}
-	}
-	return kept
-}
+// needle is a literal of at least two bytes.
+type needle []byte
 
-// translatedUntil returns an offset up to which all text after from is translated to keys that end at or before limit.
-func (k *Keys) translatedUntil(from, limit int) int {
-	at, last := (from-k.from)/chunkBytes, (k.to-k.from)/chunkBytes
-	for at < last && k.chunks[at+1].failed == k.chunks[at].failed && int(k.chunks[at+1].start) <= limit {
-		at++
-	}
-	return k.from + at*chunkBytes
-}
-
-// searchBytes bounds a call of skipMismatches, because the runtime cannot preempt assembly.
-const searchBytes = 64 << 10
-
-// next returns the first position of the needle in text at or after from, or else len(text).
-func (s *Search) next(text []byte, from int) int {
+// next is a scanner. It returns the first position of the needle, or else len(text).
+func (s needle) next(text []byte, from int) int {
 	for {
-		n := min(len(text)-len(s.needle)-from, searchBytes) / chunkBytes
+		n := min(len(text)-len(s)-from, searchBytes) / chunkBytes
 		if n <= 0 {
 			break
 		}
-		if from += skipMismatches(&text[from], n, &s.needle[0], len(s.needle)); bytes.HasPrefix(text[from:], s.needle) {
+		if from += skipMismatches(&text[from], n, &s[0], len(s)); bytes.HasPrefix(text[from:], s) {
 			return from
 		}
 		from++
 	}
-	if at := bytes.Index(text[from:], s.needle); at >= 0 {
+	if at := bytes.Index(text[from:], s); at >= 0 {
 		return from + at
 	}
 	return len(text)

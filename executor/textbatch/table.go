@@ -4,8 +4,9 @@
 //
 //	bytes of many rows -> translate -> bytes of their sort keys, and a bitmap that maps offsets to them
 //
-// They cover the characters of one and two bytes whose keys have one byte: most of the Latin, Russian and Greek letters. Strings
-// near any other character go through the collator, which also defines the results. So do all strings without AVX2.
+// One kernel covers the characters of one and two bytes whose keys have one byte: most of the Latin, Russian and Greek letters. A
+// slower one covers the basic plane. Strings with emoji or possible contractions go through the collator, which also defines the
+// results. So do all strings without AVX2.
 package textbatch
 
 import (
@@ -18,14 +19,14 @@ import (
 	"github.com/scree-db/scree/internal/simd"
 )
 
-// Table has the compact sort keys (value.Compact) of a collation's short characters. It is immutable.
+// Table has the compact sort keys (value.Compact) of a collation's characters. It is immutable.
 type Table struct {
-	coll value.Collator
-	pad  bool
-	// heads[b|next<<8] is the first byte of the key of any string that begins with these bytes, or 0 if that depends on others.
-	heads *[1 << 16]byte
-	// lookups is nil if the kernel cannot run, or would lack even the Latin letters.
+	coll   value.Collator
+	pad    bool
+	bounds *[1 << 16]Bounds // by the first two bytes of a string
+	// lookups is nil if the kernels cannot run.
 	lookups *lookups
+	wide    func() *wideLookups
 }
 
 // lookups holds the tables of translate, in the form of toDifferences. A zero means that a character is not covered.
@@ -39,13 +40,10 @@ const pageSize = 64
 // tables maps compact collators to *Table.
 var tables sync.Map
 
-// noHeads is never written.
-var noHeads [1 << 16]byte
-
 // For returns the table of a collation.
 func For(c value.Collator) *Table {
 	if c = value.Compact(c); !value.HasPrefixKeys(c) {
-		return &Table{coll: c, heads: &noHeads}
+		return &Table{coll: c, bounds: &noBounds}
 	}
 	t, ok := tables.Load(c)
 	if !ok {
@@ -55,42 +53,29 @@ func For(c value.Collator) *Table {
 }
 
 func newTable(c value.Collator) *Table {
-	t := &Table{coll: c, pad: c.PadSpace(), heads: new([1 << 16]byte)}
-	for r := range rune(chartable.Limit) {
-		char := []byte(string(r))
-		switch least, _ := value.LikeKeys(c, char); {
-		case len(least) == 0:
-		case len(char) == 2:
-			t.heads[int(char[0])|int(char[1])<<8] = least[0]
-		default:
-			for next := range 1 << 8 {
-				t.heads[int(r)|next<<8] = least[0]
-			}
-		}
-	}
-	if simd.Accelerated() && t.charKey('a') != nil {
-		t.lookups = t.newLookups()
+	t := &Table{coll: c, pad: c.PadSpace(), bounds: newBounds(c)}
+	if simd.Accelerated() {
+		t.lookups, t.wide = t.newLookups(), sync.OnceValue(t.newWideLookups)
 	}
 	return t
 }
 
-// charKey returns the key that a character has within a string, or nil if the kernel cannot translate it.
-func (t *Table) charKey(r rune) []byte {
-	if r >= chartable.Limit || !value.IsContextFree(t.coll, r) {
-		return nil
+// charKeys returns a function for the key that a character has within any string. The key is valid until the next call.
+func (t *Table) charKeys() func(r rune) (_ []byte, ok bool) {
+	var text, key []byte
+	suffix := t.coll.AppendKey(nil, []byte("0")) // r may be a space, which has no key at the end
+	return func(r rune) ([]byte, bool) {
+		text = append(utf8.AppendRune(text[:0], r), '0')
+		key = t.coll.AppendKey(key[:0], text)
+		return bytes.TrimSuffix(key, suffix), utf8.ValidRune(r) && value.IsContextFree(t.coll, r)
 	}
-	key := bytes.TrimSuffix(t.coll.AppendKey(nil, []byte(string(r)+"0")), t.coll.AppendKey(nil, []byte("0"))) // r may be a space
-	if len(key) != 1 || key[0] == 0 {
-		return nil
-	}
-	return key
 }
 
 func (t *Table) newLookups() *lookups {
-	l := new(lookups)
+	l, keyOf := new(lookups), t.charKeys()
 	for r := range rune(chartable.Limit) {
-		switch key := t.charKey(r); {
-		case key == nil:
+		switch key, ok := keyOf(r); {
+		case !ok || len(key) != 1:
 		case r < utf8.RuneSelf:
 			l.ascii[r] = key[0]
 		default:
@@ -111,12 +96,4 @@ func toDifferences(table []byte) {
 	for i := len(table) - 1; i >= row; i-- {
 		table[i] ^= table[i-row]
 	}
-}
-
-// Head returns the first byte of the key of s, or 0 if the first character does not determine it. t may be nil.
-func (t *Table) Head(s []byte) byte {
-	if t == nil || len(s) < 2 {
-		return 0
-	}
-	return t.heads[uint16(s[0])|uint16(s[1])<<8]
 }

@@ -14,11 +14,15 @@ import (
 	"github.com/scree-db/scree/internal/simd"
 )
 
-var alphabets = []string{"etaoinSHchl ", "etaÉéèàçs ", "оеаИинтсрйя ", "αβγάΩσς ", "بتثجلمن ", "aéßяبλł?", "的一是 a"}
+var alphabets = []string{
+	"etaoinSHchl ", "etaÉéèàçs ", "оеаИинтсрйя ", "αβγάΩσς ", "بتثجلمن ", "aéßяبλł?", "的一是 a", "あアｱがーかe", "가각한글 ",
+	"aẬⓐＡ𝐚ắ", "เกโ😀😁",
+}
 
 // oddities are ignorable, continue contractions, expand, or are invalid.
 var oddities = []string{
 	"\x00", "\t", "и\u0306", "l·", "\u0301", "ا\u0653", "ß", "ǆ", "ﬃ", "😀", "\xc3", "\x9f", "\xc0\x80", "\xe0\x80", "\xff", "   ",
+	"\xe0\x81\x81", "\xed\xa0\x80", "\xe4\xb8",
 }
 
 // generate returns strings of about size characters, of which one in odd is unusual. Some then end within a character.
@@ -34,7 +38,7 @@ func generate(r *rand.Rand, alphabet string, rows, size, odd int) (offsets []int
 			case 0:
 				data = append(data, oddities[r.IntN(len(oddities))]...)
 			case 1:
-				data = append(data, string(r.Int32N(0x800))...)
+				data = append(data, string(r.Int32N(0x800<<r.IntN(7)))...)
 			default:
 				data = append(data, letters[r.IntN(len(letters))]...)
 			}
@@ -56,12 +60,17 @@ func requireKeys(t *testing.T, table *Table, offsets []int32, data []byte) {
 	defer k.Release()
 	for i, to := range offsets[1:] {
 		s := data[offsets[i]:to]
-		want, got, head := table.coll.AppendKey(nil, s), k.Of(offsets[i], to), table.Head(s)
-		if !bytes.Equal(want, got) || head != 0 && head != want[0] {
-			t.Fatalf("%q has the key %x and the head %x, want %x", s, got, head, want)
+		want, got := table.coll.AppendKey(nil, s), k.Of(offsets[i], to)
+		if !bytes.Equal(want, got) {
+			t.Fatalf("%q has the key %x, want %x", s, got, want)
 		}
-		if prefix := k.Prefix(offsets[i], to); prefix != binary.BigEndian.Uint64(append(want, make([]byte, 8)...)) {
-			t.Fatalf("%q has the prefix %x, want that of %x", s, prefix, want)
+		prefix, exact := k.Prefix(offsets[i], to)
+		head := append(want, make([]byte, 8)...)[:8]
+		if prefix != binary.BigEndian.Uint64(head) || exact && !bytes.Equal(want, bytes.TrimRight(head, "\x00")) {
+			t.Fatalf("%q has the prefix %x (exact: %v), want that of %x", s, prefix, exact, want)
+		}
+		if b := table.Bounds(s); prefix < b.Low() || prefix > b.High() {
+			t.Fatalf("%q has the prefix %x, outside of %x to %x", s, prefix, b.Low(), b.High())
 		}
 	}
 }
@@ -97,7 +106,7 @@ var commonCollations = []int32{255, 45, 224, 246, 8}
 
 func TestKernelTranslatesCommonText(t *testing.T) {
 	for _, id := range commonCollations {
-		for _, alphabet := range alphabets[:4] {
+		for _, alphabet := range alphabets[:9] {
 			k := tableOf(t, id).Keys([]byte(alphabet))
 			_, ok := k.translated(0, int32(len(alphabet)))
 			require.Equal(t, simd.Accelerated(), ok, "%d: %s", id, alphabet)
@@ -128,7 +137,11 @@ func TestSearchKeepsAllMatches(t *testing.T) {
 		table := all[n%len(all)]
 		offsets, data := generate(r, alphabets[n%len(alphabets)], 1000, 1+r.IntN(20), 50<<r.IntN(8))
 		literal := data[r.IntN(len(data)-40):][:2+r.IntN(1+r.IntN(38))]
-		s := NewSearch(table, literal)
+		var coll value.Collator
+		if table != nil {
+			coll = table.coll
+		}
+		s := NewSearch(coll, literal)
 		if s == nil {
 			continue
 		}
@@ -142,6 +155,21 @@ func TestSearchKeepsAllMatches(t *testing.T) {
 		require.Equal(t, slices.DeleteFunc(rows, lacks), slices.DeleteFunc(kept, lacks), "%q", literal)
 	}
 	require.Equal(t, simd.Accelerated(), dropped > 50_000)
+}
+
+// A match is found at each offset in a chunk and across two calls of the kernel, whatever the lengths of its characters.
+func TestSearchAtAllOffsets(t *testing.T) {
+	for _, match := range []string{"aeae", "𝐚Éắe", "ａ𝐞𝐚𝐞"} {
+		for _, literal := range []string{"E", "áe", "eaẹ", "AEAE"} {
+			s := NewSearch(tableOf(t, 255).coll, []byte(literal))
+			require.Equal(t, simd.Accelerated(), s != nil)
+			for at := searchBytes - 50; s != nil && at < searchBytes+5; at++ {
+				data := []byte(strings.Repeat("-", at) + match + strings.Repeat("-", 200))
+				offsets := []int32{0, int32(at), int32(at + len(match)), int32(at + 100), int32(len(data))}
+				require.Equal(t, []int32{1, 3}, s.Filter([]int32{0, 1, 2, 3}, offsets, data), "%s in %s at %d", literal, match, at)
+			}
+		}
+	}
 }
 
 func BenchmarkKeys(b *testing.B) {
