@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -156,7 +157,7 @@ func (a *aggregation) consume(ctx context.Context) error {
 		b, err := a.eval.next(ctx)
 		if err == io.EOF {
 			a.sharer.leave()
-			return errors.Join(a.endSample(ctx, false), a.finishPartitioned(), a.finish(ctx, 0))
+			return errors.Join(a.endSample(ctx, false), a.reviewSingletons(ctx, false), a.finishPartitioned(), a.finish(ctx, 0))
 		}
 		if err != nil {
 			return err
@@ -181,7 +182,7 @@ func (a *aggregation) consume(ctx context.Context) error {
 			}
 			continue
 		case a.singletons != nil:
-			err = a.addSingletons(ctx, cols, b.Len())
+			err = a.addSingletons(ctx, Batch{Cols: slices.Clone(cols), Rows: b.Len()}, a.eval.isStable(b))
 		case a.trial != nil:
 			err = a.addSample(ctx, cols, b.Len())
 		default:

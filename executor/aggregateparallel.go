@@ -80,6 +80,9 @@ func (p *groupPlan) partitionable() bool {
 		switch fn.f.Tp {
 		case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg, tipb.ExprType_Min, tipb.ExprType_Max, tipb.ExprType_First:
 			return false
+		case agg.TypePercentileCont, agg.TypePercentileDisc, tipb.ExprType_VarPop, tipb.ExprType_VarSamp, tipb.ExprType_StddevPop,
+			tipb.ExprType_StddevSamp:
+			return p.env.Partial // their digits depend on the order of a group's rows, which only a partitionedAgg keeps
 		}
 		return true
 	})
@@ -105,7 +108,7 @@ func (a *aggregation) endSample(ctx context.Context, mayPartition bool) error {
 		return nil
 	}
 	if mayPartition {
-		hasher, err := agg.NewLocalHasher(a.plan.keys(), a.plan.env.Expr)
+		hasher, err := agg.NewHasher(a.plan.bytewiseKeys()) // spellings hardly change an estimate
 		if err != nil {
 			return err
 		}
@@ -113,8 +116,7 @@ func (a *aggregation) endSample(ctx context.Context, mayPartition bool) error {
 		switch unique := 100*groups >= singletonPercent*t.rows; {
 		case groups < t.rows/aggSampleRatio, unique && a.gain != nil: // aggBypass needs no buffer
 		case unique && a.plan.env.Expr.Enabled(optimization.SingletonBypass):
-			a.startSingletons(t, hasher)
-			return nil
+			return a.startSingletons(ctx, t)
 		default:
 			if err := a.startPartitions(t.workers); err != nil {
 				return err

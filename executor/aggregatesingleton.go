@@ -5,10 +5,11 @@ import (
 	"io"
 	"slices"
 
-	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 )
 
@@ -21,11 +22,14 @@ import (
 // Precondition: the plan is partitionable, and a groupSample has found almost no repeated keys. Equal keys have equal hashes, so a
 // row with a unique hash is a whole group. If too many keys repeat after all, or memory runs low, the buffered rows are aggregated
 // as usual.
+//
+// Any subset of the keys serves for the hash. It therefore omits the strings for as long as the other keys are nearly unique.
 type singletonBypass struct {
-	hasher  *agg.Hasher
-	workers int
+	keys    []int         // the columns that are hashed
+	hashers []*agg.Hasher // one for each worker
 	batches []hashedBatch
-	rows    int
+	hashed  int // the first batches have hashes
+	rows    int // of these
 	size    int64
 
 	sampled     map[uint64]struct{} // the hashes that are multiples of repeatSampleStep
@@ -41,14 +45,18 @@ type hashedBatch struct {
 	hashes []uint64
 }
 
-func (b hashedBatch) bytes() int64 { return column.Size(b.Batch) + int64(8*cap(b.hashes)) }
+func (b hashedBatch) bytes() int64 { return column.Size(b.Batch) + int64(8*b.Rows) }
 
 const (
 	// repeatSampleStep is the inverse of the fraction of keys whose repetitions are counted.
 	repeatSampleStep = 256
-	// repeatRatioMax is the inverse of the fraction of rows that may repeat an earlier key. At that point, a quarter of the rows need
+	// repeatRatioMax is the inverse of the fraction of rows that may repeat an earlier key. At that point, up to 40 % of the rows need
 	// the hash table, which a single goroutine fills.
-	repeatRatioMax = 8
+	repeatRatioMax = 5
+	// subsetRatioMax is repeatRatioMax for a subset of the keys.
+	subsetRatioMax = 32
+	// hashBatches is the number of batches that the workers hash at a time.
+	hashBatches = 16
 	// singletonPercent is the ratio of estimated groups to rows in a groupSample from which the bypass starts. The estimate is 94 %
 	// for unique keys.
 	singletonPercent = 90
@@ -57,19 +65,69 @@ const (
 )
 
 // add buffers a dense batch that the caller does not reuse.
-func (s *singletonBypass) add(p *groupPlan, b Batch) {
-	hb := hashedBatch{Batch: b, hashes: s.hasher.Hash(b.Cols[p.keysAt:][:p.groupBy], b.Rows, make([]uint64, 0, b.Rows))}
-	for _, h := range hb.hashes {
+func (s *singletonBypass) add(b Batch) {
+	hb := hashedBatch{Batch: b}
+	s.batches, s.size = append(s.batches, hb), s.size+hb.bytes()
+}
+
+// chooseKeys discards all hashes, and prepares for those of the keys with or without the strings.
+func (s *singletonBypass) chooseKeys(p *groupPlan, withStrings bool) (err error) {
+	var types []*tipb.FieldType
+	s.keys, s.hashed, s.rows, s.sampled, s.sampledRows = nil, 0, 0, map[uint64]struct{}{}, 0
+	for i, ft := range p.keys() {
+		if withStrings || column.KindOf(ft) != column.Bytes {
+			s.keys, types = append(s.keys, p.keysAt+i), append(types, ft)
+		}
+	}
+	if types == nil {
+		return s.chooseKeys(p, true)
+	}
+	for i := 0; i < len(s.hashers) && err == nil; i++ {
+		s.hashers[i], err = agg.NewLocalHasher(types, p.env.Expr)
+	}
+	return err
+}
+
+// hash computes the missing hashes.
+func (s *singletonBypass) hash(ctx context.Context, p *groupPlan) error {
+	batches := s.batches[s.hashed:]
+	err := inParallel(ctx, len(batches), len(s.hashers), func(worker, i int) error {
+		b := &batches[i]
+		b.hashes = s.hashers[worker].Hash(pickColumns(b.Cols, s.keys), b.Rows, slices.Grow(b.hashes[:0], b.Rows))
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, b := range batches {
+		s.sample(b.hashes)
+	}
+	if s.hashed = len(s.batches); len(s.keys) == p.groupBy || s.isSelective() {
+		return nil
+	}
+	if err := s.chooseKeys(p, true); err != nil {
+		return err
+	}
+	return s.hash(ctx, p)
+}
+
+func (s *singletonBypass) sample(hashes []uint64) {
+	s.rows += len(hashes)
+	for _, h := range hashes {
 		if h>>32%repeatSampleStep == 0 {
 			s.sampled[h] = struct{}{}
 			s.sampledRows++
 		}
 	}
-	s.batches, s.rows, s.size = append(s.batches, hb), s.rows+b.Rows, s.size+hb.bytes()
 }
 
 // repeats estimates the number of rows that repeat an earlier key.
 func (s *singletonBypass) repeats() int { return (s.sampledRows - len(s.sampled)) * repeatSampleStep }
+
+// isSelective reports whether a subset of the keys is nearly unique. A frequent value that the sample misses leaves it too small.
+func (s *singletonBypass) isSelective() bool {
+	return s.repeats() <= s.rows/subsetRatioMax && 4*repeatSampleStep*len(s.sampled) >= 3*s.rows
+}
 
 // pop removes and returns the oldest batch.
 func (s *singletonBypass) pop() hashedBatch {
@@ -90,23 +148,42 @@ func (s *singletonBypass) bytes() int64 {
 }
 
 // startSingletons begins a singletonBypass with the rows of the sample.
-func (a *aggregation) startSingletons(t *groupSample, hasher *agg.Hasher) {
-	a.singletons = &singletonBypass{hasher: hasher, workers: t.workers, sampled: map[uint64]struct{}{}}
+func (a *aggregation) startSingletons(ctx context.Context, t *groupSample) error {
+	a.singletons = &singletonBypass{hashers: make([]*agg.Hasher, t.workers)}
 	for _, b := range t.batches {
-		a.singletons.add(a.plan, b)
+		a.singletons.add(b)
 	}
-}
-
-// addSingletons buffers dense rows, and abandons the bypass if it does not pay off or memory runs low.
-func (a *aggregation) addSingletons(ctx context.Context, cols []arrow.Array, rows int) error {
-	s := a.singletons
-	s.add(a.plan, column.Compact(Batch{Cols: cols, Rows: rows}))
-	tight, err := a.resize(a.bytes())
-	if err != nil || !tight && s.repeats() <= s.rows/repeatRatioMax {
+	if err := a.singletons.chooseKeys(a.plan, false); err != nil {
 		return err
 	}
+	return a.singletons.hash(ctx, a.plan)
+}
+
+// addSingletons buffers dense rows. It copies them unless they are stable.
+func (a *aggregation) addSingletons(ctx context.Context, b Batch, stable bool) error {
+	if !stable {
+		b = column.Compact(b)
+	}
+	s := a.singletons
+	s.add(b)
+	tight, err := a.resize(a.bytes())
+	if err != nil || !tight && len(s.batches)-s.hashed < expr.Threshold(a.plan.env.Expr, hashBatches, 2) {
+		return err
+	}
+	return a.reviewSingletons(ctx, tight)
+}
+
+// reviewSingletons hashes the buffered rows, if there are any. It abandons the bypass if that does not pay off or memory is tight.
+func (a *aggregation) reviewSingletons(ctx context.Context, tight bool) error {
+	s := a.singletons
+	if s == nil {
+		return nil
+	}
 	if !tight {
-		if err := a.startPartitions(s.workers); err != nil {
+		if err := s.hash(ctx, a.plan); err != nil || s.repeats() <= s.rows/repeatRatioMax {
+			return err
+		}
+		if err := a.startPartitions(len(s.hashers)); err != nil {
 			return err
 		}
 	}

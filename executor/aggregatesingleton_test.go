@@ -27,9 +27,12 @@ func TestSingletonBypassMatchesSerial(t *testing.T) {
 	for name, c := range map[string]struct {
 		repeatEvery int // in the second half of the input
 		bypassed    bool
+		numbers     int // distinct values of the first key
 	}{
-		"few repetitions":  {repeatEvery: 10, bypassed: true},
-		"only repetitions": {repeatEvery: 1},
+		"few repetitions":           {repeatEvery: 10, bypassed: true, numbers: 1000},
+		"unique numbers":            {repeatEvery: 100, bypassed: true, numbers: rows},
+		"numbers that repeat later": {repeatEvery: 100, bypassed: true, numbers: rows * 3 / 4},
+		"only repetitions":          {repeatEvery: 1, numbers: 1000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(5, 6))
@@ -38,7 +41,7 @@ func TestSingletonBypassMatchesSerial(t *testing.T) {
 				if i >= rows/2 && i%c.repeatEvery == 0 {
 					key, format = rng.IntN(rows/2), "K%d "
 				}
-				out[0].AppendInt64(int64(key % 1000))
+				out[0].AppendInt64(int64(key % c.numbers))
 				out[1].AppendBytes(fmt.Appendf(nil, format, key))
 				if i%7 == 0 {
 					out[2].AppendNull()

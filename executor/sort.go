@@ -32,11 +32,14 @@ type sorted struct {
 	bar      *partitionThreshold // nil: all rows are wanted
 	order    []int32             // the sorted rows of a small input that have not been copied
 	batches  []Batch             // sorted rows that have not been returned
-	next     int                 // the number of returned rows
-	ready    bool
-	runs     []*spill.Run
-	marks    []frameMark // of the runs, for a TopN
-	merge    *merger     // of the runs
+	// ahead sorts the next ranges into following while batches are returned. It then owns large.
+	ahead     background
+	following []Batch
+	next      int // the number of returned rows
+	ready     bool
+	runs      []*spill.Run
+	marks     []frameMark // of the runs, for a TopN
+	merge     *merger     // of the runs
 	// workers is how many goroutines may sort, and workersMax how many with those that help gives.
 	workers, workersMax int
 	help                func() (done func())
@@ -94,6 +97,7 @@ func (s *sorted) Close() error {
 		s.count.Add(uint64(s.next))
 		s.count = nil
 	}
+	_ = s.ahead.wait() // concerns rows that are not needed
 	s.account.close()
 	err := s.in.Close()
 	if s.merge != nil {
@@ -246,8 +250,7 @@ func (s *sorted) output(ctx context.Context) (Batch, error) {
 		return b, nil
 	}
 	if len(s.batches) == 0 {
-		var err error
-		if s.batches, err = s.nextSorted(ctx, 1, batchShape{batchRows(s.x), s.rows.inputs}); err != nil {
+		if err := s.refill(ctx); err != nil {
 			return Batch{}, err
 		}
 		if len(s.batches) == 0 {
@@ -257,6 +260,25 @@ func (s *sorted) output(ctx context.Context) (Batch, error) {
 	b := s.batches[0]
 	s.batches[0], s.batches, s.next = Batch{}, s.batches[1:], s.next+b.Rows
 	return b, nil
+}
+
+// refill sets s.batches. With several workers, it begins to sort the following rows, which overlaps with the work of the consumer.
+func (s *sorted) refill(ctx context.Context) (err error) {
+	shape := batchShape{batchRows(s.x), s.rows.inputs}
+	if s.ahead.done == nil {
+		s.batches, err = s.nextSorted(ctx, 1, shape)
+	} else {
+		err = errors.Join(s.ahead.wait(), checkpoint(ctx))
+		s.batches, s.following = s.following, nil
+	}
+	if err == nil && s.overlaps(s.x, s.workers) && s.large.next < len(s.large.wanted) {
+		count := (s.rangesPerRound() + 1) / 2 // two rounds share the memory
+		s.ahead.start(func() (err error) {
+			s.following, err = s.large.sortNext(context.WithoutCancel(ctx), count, s.workers, shape) // ctx may end with this call
+			return err
+		})
+	}
+	return err
 }
 
 func batchOfRows(cols []arrow.Array, rows []int32) Batch {
