@@ -143,8 +143,12 @@ func (c *zoneCompiler) comparison(e *tipb.Expr, op tipb.ScalarFuncSig, letter by
 	}
 	padded := false
 	if letter == 's' {
-		if padded, ok = c.bytewise(e, at, constant); !ok {
+		coll, err := c.collator(e, at, constant)
+		if err != nil || !value.HasPrefixKeys(coll) {
 			return nil
+		}
+		if padded = coll == paddedCollator; !padded && (!coll.KeyIsIdentity() || coll.PadSpace()) {
+			return c.collated(coll, op, at, constant)
 		}
 	}
 	sig := func(op tipb.ScalarFuncSig) tipb.ScalarFuncSig {
@@ -210,20 +214,23 @@ func (c *zoneCompiler) ordered(col int, letter byte) bool {
 	return false
 }
 
-// bytewise tells whether the collation of a comparison is the order of bytes, perhaps without trailing spaces.
-func (c *zoneCompiler) bytewise(e *tipb.Expr, col int, constant *tipb.Expr) (padded, ok bool) {
+// collated tests column op constant in a collation that is not the order of bytes.
+func (c *zoneCompiler) collated(coll value.Collator, op tipb.ScalarFuncSig, col int, constant *tipb.Expr) *tipb.Expr {
+	if constant.Tp != tipb.ExprType_String && constant.Tp != tipb.ExprType_Bytes {
+		return nil
+	}
+	return c.bound(zoneInput{col: col, test: c.z.collated.test(coll, op, constant.Val)}, nullsType)
+}
+
+// collator returns the collator of a comparison.
+func (c *zoneCompiler) collator(e *tipb.Expr, col int, constant *tipb.Expr) (value.Collator, error) {
 	id := e.FieldType.Collate
 	for _, ft := range []*tipb.FieldType{c.fields[col], constant.FieldType} {
 		if id == 0 {
 			id = ft.GetCollate()
 		}
 	}
-	collator, err := value.CollatorByID(id)
-	if err != nil {
-		return false, false
-	}
-	padded = collator == paddedCollator
-	return padded, padded || collator.KeyIsIdentity() && !collator.PadSpace()
+	return value.CollatorByID(id)
 }
 
 var paddedCollator, _ = value.CollatorByID(-utf8mb4Bin)

@@ -17,7 +17,8 @@ import (
 
 // zoneFilter tells by the zones of blocks which of them may have rows that a selection keeps.
 //
-// It has no comparisons of its own. From each condition that compares a column with constants it makes one about the column's
+// It has no comparisons of its own, except for collatedZones.
+// From each condition that compares a column with constants it makes one about the column's
 // bounds in a block, which holds wherever the condition could: a < 5 becomes min(a) <= 5, and a = 5 becomes min(a) <= 5 AND
 // max(a) >= 5. The bounds of many blocks are a batch, one row a block, and the conditions about them an expr.Filter: so
 // signs, scales and collations mean what they mean to the rows, and a bound that is NULL, as there are no values, keeps nothing.
@@ -26,10 +27,11 @@ import (
 // would have failed or warned. So conditions behind one that is not understood are left out, but for comparisons of numbers and times:
 // expr.Filter runs those first.
 type zoneFilter struct {
-	filter *expr.Filter
-	inputs []zoneInput
-	types  []*tipb.FieldType // of inputs
-	joined []joinedColumn
+	filter   *expr.Filter
+	inputs   []zoneInput
+	types    []*tipb.FieldType // of inputs
+	joined   []joinedColumn
+	collated collatedZones
 }
 
 // joinedColumn is a column that a join above looks for keys of its own in.
@@ -46,6 +48,8 @@ type zoneInput struct {
 	padded bool
 	// loc is the session's zone if the column's values depend on it.
 	loc *time.Location
+	// test, if not nil, makes the input its result instead of a bound.
+	test func(columnar.Zone) bool
 }
 
 type zoneSide uint8
@@ -156,7 +160,7 @@ func (z *zoneFilter) isBounded(b *columnar.Block) bool {
 // strings: then a lower bound must not have a byte below the space, and an upper bound must not end with a space.
 func (in zoneInput) isKnown(zone columnar.Zone) bool {
 	switch {
-	case in.side == zoneNulls || zone.Nulls == zone.Rows:
+	case in.test != nil || in.side == zoneNulls || zone.Nulls == zone.Rows:
 		return true
 	case !zone.Bounded:
 		return false
@@ -191,6 +195,10 @@ func (in zoneInput) append(zone columnar.Zone, to *column.Builder) {
 		bound = zone.Max
 	}
 	switch {
+	case in.test != nil && in.test(zone):
+		to.AppendInt64(1)
+	case in.test != nil:
+		to.AppendInt64(0)
 	case in.side == zoneNulls:
 		to.AppendInt64(int64(zone.Nulls))
 	case !zone.Bounded:
