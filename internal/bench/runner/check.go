@@ -91,12 +91,12 @@ func (r *Runner) equal(a, b *answer.Result, ordered bool) bool {
 // setting stays in effect for the next.
 func (r *Runner) findCause(ctx context.Context, p pair) (_ report.Verdict, cause string, err error) {
 	defer func() {
-		err = cmp.Or(sqlclient.Exec(ctx, r.server.conn, "SET time_zone = "+literal(r.server.zone)),
+		err = cmp.Or(sqlclient.Exec(ctx, r.server.conn, "SET div_precision_increment = DEFAULT, time_zone = "+literal(r.server.zone)),
 			r.duck.execAll(ctx, "RESET default_collation"), err)
 	}()
 	const prefix = "the answers agree with "
 	var changes []string
-	for _, align := range []func(context.Context, *pair) (string, error){nil, r.alignCollation, r.alignZone} {
+	for _, align := range []func(context.Context, *pair) (string, error){nil, r.alignCollation, r.alignZone, r.alignQuotients} {
 		if align != nil {
 			change, err := align(ctx, &p)
 			if err != nil {
@@ -131,21 +131,33 @@ func (r *Runner) alignCollation(ctx context.Context, p *pair) (change string, er
 	return "DuckDB ignoring case and accents", err
 }
 
-// alignZone repeats the query of a generated set on the server in UTC, in which DuckDB has its rows. That is a cause only if the
-// timed answer is repeatable in the server's own zone. Otherwise any answer that was wrong only once would pass.
+// alignZone repeats the query of a generated set on the server in UTC, in which DuckDB has its rows.
 func (r *Runner) alignZone(ctx context.Context, p *pair) (change string, err error) {
 	if r.Set.Write == nil {
 		return "", nil
 	}
+	return r.repeatWith(ctx, p, "time_zone = '+00:00'", "Scree in UTC")
+}
+
+// alignQuotients repeats the query on the server with as many digits in decimal quotients and averages as DuckDB's doubles have.
+func (r *Runner) alignQuotients(ctx context.Context, p *pair) (change string, err error) {
+	return r.repeatWith(ctx, p, "div_precision_increment = 16", "Scree keeping 16 digits of quotients")
+}
+
+// repeatWith repeats the query on the server after an assignment, and returns change if that alters the answer. The timed answer must
+// be repeatable without it. Otherwise any answer that was wrong only once would pass.
+func (r *Runner) repeatWith(ctx context.Context, p *pair, assignment, change string) (_ string, err error) {
 	again, _, err := r.server.query(ctx, p.ours.text)
 	if err != nil || !r.equal(p.got, again, p.ours.ordered()) {
 		return "", err
 	}
-	if err := sqlclient.Exec(ctx, r.server.conn, "SET time_zone = '+00:00'"); err != nil {
+	if err := sqlclient.Exec(ctx, r.server.conn, "SET "+assignment); err != nil {
 		return "", err
 	}
-	p.got, _, err = r.server.query(ctx, p.ours.text)
-	return "Scree in UTC", err
+	if p.got, _, err = r.server.query(ctx, p.ours.text); err != nil || p.got.Identical(again) {
+		return "", err
+	}
+	return change, nil
 }
 
 // tied reports whether two answers differ only among rows that the query does not order. Their sort keys must be equal, and without
