@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
@@ -196,6 +197,9 @@ func (p *Plan) blocks(v *view, scan *Scan) ([]*Block, error) {
 	patches, err := patcher.patches(v.start, v.end)
 	if errors.Is(err, ErrDamaged) {
 		p.s.fail(v.g, err)
+	}
+	if invariants.Enabled {
+		v.assertSnapshot(opts.TS, patches)
 	}
 	p.MetNewer = p.MetNewer || patcher.metNewer
 	return v.blocks(patches), err
