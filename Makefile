@@ -71,7 +71,7 @@ release: ## build bin/scree without symbols, for shipping
 	$(GO) build $(PGO) -ldflags "-s -w $(LDFLAGS)" -o bin/scree ./cmd/scree
 
 package: build bin/nfpm bin/cyclonedx-gomod ## build dist/: archives, Debian packages, bills of materials, checksums
-	$(GO) build -o bin/licences ./tests/licences
+	$(GO) build -o bin/licences ./tests/cmd/licences
 	LDFLAGS="$(LDFLAGS)" PGO="$(PGO)" tools/package/package.sh
 
 bin/nfpm bin/cyclonedx-gomod: tools/package/go.mod
@@ -123,9 +123,9 @@ api: bin/apicheck ## apidiff: the Go API is compatible with the last release (ne
 bin/apicheck: tools/lint/go.mod tools/lint/apicheck/main.go
 	cd tools/lint && $(GO) build -ldflags -w -o ../../bin/apicheck ./apicheck
 
-test: build bin/gotestsum ## all tests, and a list of the skipped ones; STRICT=1 fails on those that tests/skips/allowed.txt lacks
+test: build bin/gotestsum ## all tests, and a list of the skipped ones; STRICT=1 fails on those that tests/cmd/skips/allowed.txt lacks
 	$(BINARY) $(SUITE) $(SLOWEST) $(PKGS)
-	@$(GO) run ./tests/skips $(if $(STRICT),-strict) bin/test.json
+	@$(GO) run ./tests/cmd/skips $(if $(STRICT),-strict) bin/test.json
 
 test-short: bin/gotestsum ## tests without long random runs and most clusters of processes
 	$(SUITE) -short $(SLOWEST) $(PKGS)
@@ -346,7 +346,7 @@ juicefs: build ## JuiceFS on a cluster as its metadata engine, mounted where the
 	tools/juicefs/run.sh
 
 audit: ## the licences of what is linked in, and known vulnerabilities, from vuln.go.dev or a copy: make audit VULNDB=directory
-	$(GO) run ./tests/licences ./cmd/scree
+	$(GO) run ./tests/cmd/licences ./cmd/scree
 	cd tools && $(GO) build -o ../bin/govulncheck golang.org/x/vuln/cmd/govulncheck
 	./bin/govulncheck $(if $(VULNDB),-db file://$(abspath $(VULNDB))) ./cmd/scree
 

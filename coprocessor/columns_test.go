@@ -29,7 +29,7 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 	"github.com/scree-db/scree/storage/storagetest"
 	"github.com/scree-db/scree/storage/txn"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // columnTable is a table whose endpoint copies it by columns. rows is an endpoint over the same store that does not.

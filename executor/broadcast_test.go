@@ -18,7 +18,7 @@ import (
 	"github.com/scree-db/scree/codec/columntest"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // lateSource is a Scan over a source. What Load was not asked for has a value that no table has.

@@ -31,12 +31,12 @@ var layers = []string{
 	"internal/net/pdclient internal/net/checkrpc",
 
 	"storage storage/cachebudget storage/engine/encryption executor/expr executor/spill executor/priority",
-	"executor/agg storage/engine internal/net/txnrpc",
+	"executor/agg storage/engine storage/txnrpc",
 	"executor executor/analyze executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog raftstore/slowstore",
 	"storage/columnar/vectorindex",
 	"storage/txn storage/raw storage/columnar raftstore storage/kvclient",
 	"storage/columnar/replicas",
-	"coprocessor raftstore/raftsim server/hotspot internal/files/pairsort internal/backuptask",
+	"coprocessor raftstore/raftsim server/hotspot executor/pairsort storage/backuptask",
 	"server/authz server/pd/cluster server/pd/claim server/pd/colocate",
 	"server/pd/schedule server/stopcheck",
 	"server/kvservice server/flight server/transport server/deadlock server/garbage server/importer server/pd",
@@ -47,9 +47,9 @@ var layers = []string{
 	"@parse/syntax",
 	"@parse/program",
 	"@parse/dialect @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",
-	"@exec/admission @parse/syntax/syntaxtest @meta/schema @observe/audit @observe/insight @cluster/instances internal/files/tabular",
+	"@exec/admission @parse/syntax/syntaxtest @meta/schema @observe/audit @observe/insight @cluster/instances @files/tabular",
 	"@parse/effect @parse/redact @exec/serverfiles @observe/diagnosis",
-	"@meta/tablediff @meta/sysvar @meta/placement @meta/autoid @replication/changes internal/files/fileimport",
+	"@meta/tablediff @meta/sysvar @meta/placement @meta/autoid @replication/changes @files/fileimport",
 	"@meta/catalog @kv/distsql @kv/record @kv/userlock @exec/interpreter @exec/convert @planner/hint @planner/scalar",
 	"@cluster/gcworker @cluster/ttlworker @cluster/resourcegroup @cluster/backup @kv/tablelock @exec/accounts",
 	"@replication/binlog @replication/replica @replication/changes/changestest @meta/infoschema",
@@ -84,7 +84,7 @@ var forbidden = []struct {
 }{
 	{from: "executor", to: "storage"},
 	{from: "storage", to: "executor", exceptions: []string{"executor/priority"}},
-	{from: "sql-gateway", to: "storage", exceptions: []string{"storage/kvclient"}},
+	{from: "sql-gateway", to: "storage", exceptions: []string{"storage/kvclient", "storage/backuptask"}},
 	{from: "sql-gateway", to: "raftstore"},
 	{from: "sql-gateway", to: "coprocessor"},
 	{from: "sql-gateway", to: "server"},
@@ -92,6 +92,10 @@ var forbidden = []struct {
 	{from: "sql-gateway/session", to: "sql-gateway/cluster/gcworker"},
 	{from: "sql-gateway/session", to: "sql-gateway/exec/backfill"},
 	{from: "internal", to: "server"},
+	{from: "internal", to: "executor"},
+	{from: "internal", to: "storage"},
+	{from: "internal", to: "raftstore"},
+	{from: "internal/files", to: "sql-gateway"},
 	{from: "cmd/scree/internal", to: "server"},
 }
 
@@ -113,7 +117,7 @@ const sharedFileSystem = "github.com/cockroachdb/pebble/v2/vfs"
 // mayUseRegexp lists the packages that match names and numbers with regular expressions.
 var mayUseRegexp = []string{
 	"sql-gateway/exec/fulltext", "sql-gateway/planner/scalar", "sql-gateway/meta/schema", "internal/files/objectstore",
-	"internal/files/tabular",
+	"sql-gateway/files/tabular",
 }
 
 func TestImportLayers(t *testing.T) {

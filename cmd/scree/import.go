@@ -16,8 +16,8 @@ import (
 	"golang.org/x/term"
 
 	"github.com/scree-db/scree/cmd/scree/internal/shell"
-	"github.com/scree-db/scree/internal/files/fileimport"
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/fileimport"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
 
 // importFlags holds the flags of `scree import`.

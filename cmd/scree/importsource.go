@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/files/objectstore"
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
 
 // importSource is a file to import.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // AppendRows, and AppendRuns for selections, do what AppendFrom does row by row, for every kind.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 func ft(tp int32) *tipb.FieldType { return &tipb.FieldType{Tp: tp, Flen: -1, Decimal: -1} }

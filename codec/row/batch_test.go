@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/codec/tablekey"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // drawColumns makes up columns of a table with integer handles: of all types, some of them with defaults.

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 func collator(t require.TestingT, name string) Collator {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/columntest"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // TestFilterAgainstEval draws conditions over columns with NULLs and compares what a Filter selects with the boolean

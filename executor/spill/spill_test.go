@@ -15,7 +15,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 var allTypes = []*tipb.FieldType{{Tp: column.TypeLongLong}, {Tp: column.TypeLongLong, Flag: column.FlagUnsigned},

@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/scree-db/scree/storage/engine"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 func openLog(t require.TestingT, fs vfs.FS) (*Log, *engine.Engine) {

@@ -7,8 +7,8 @@ import (
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
-	"github.com/scree-db/scree/internal/net/txnrpc"
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/txnrpc"
 )
 
 var _ txnrpc.Service = (*Service)(nil)

@@ -31,7 +31,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/storage/kvclient"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // The random tables: one whole in a region, one with the same rows cut into several.

@@ -13,8 +13,8 @@ import (
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

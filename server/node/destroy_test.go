@@ -10,9 +10,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/storage/mvcc"
 )

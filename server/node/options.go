@@ -15,7 +15,6 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor/wasm"
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
@@ -25,6 +24,7 @@ import (
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/engine/encryption"
 	"github.com/scree-db/scree/storage/kvclient"

@@ -30,7 +30,6 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	"github.com/scree-db/scree/coprocessor"
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/historytoken"
@@ -39,7 +38,6 @@ import (
 	"github.com/scree-db/scree/internal/net/checkrpc"
 	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/internal/net/pdclient"
-	"github.com/scree-db/scree/internal/net/txnrpc"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftlog"
 	"github.com/scree-db/scree/server/admission"
@@ -56,12 +54,14 @@ import (
 	"github.com/scree-db/scree/server/status"
 	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/server/transport"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/cachebudget"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/storage/engine/encryption"
 	"github.com/scree-db/scree/storage/raw"
 	"github.com/scree-db/scree/storage/txn"
+	"github.com/scree-db/scree/storage/txnrpc"
 )
 
 // StoreOptions describe a storage node.

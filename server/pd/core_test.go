@@ -15,7 +15,7 @@ import (
 
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // clock is a time that only moves when told to.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 func copyOf(t *testing.T, dir string) string {

@@ -22,7 +22,7 @@ import (
 
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // startMembers starts n placement drivers that join the first. The third has to wait until the first two have been healthy for 5

@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // Members form their majority again after TLS is switched on, off and on. From the second switch on, their logs have changes of

@@ -20,7 +20,6 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/logfile"
 	"github.com/scree-db/scree/internal/net/certificate"
@@ -32,6 +31,7 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/sqlgateway"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/columnar/replicas"
 )

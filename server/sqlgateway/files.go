@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
 
 // Files gives statements read access to the local files under the secure-file-priv directory. Symbolic links that point outside it

@@ -11,11 +11,11 @@ import (
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/net/txnrpc"
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/storage/txnrpc"
 )
 
 // countingDialer wraps each store connection in a countedStore.

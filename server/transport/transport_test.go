@@ -19,7 +19,7 @@ import (
 
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/server/transport"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // inbox is a store that keeps what it receives.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // newStar has a fact table that is believed to be large, and two small tables.

@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
 
 // testFiles implements serverfiles.Directory with a map from path to contents. Find accepts a space-separated list of paths.

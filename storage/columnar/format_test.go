@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/scree-db/scree/codec/column"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // kindTypes has a field type for each kind.

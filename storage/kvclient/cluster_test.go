@@ -14,8 +14,8 @@ import (
 
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/launch"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // Addresses of the playground that the examples and tests share. It is a process of its own: linking a cluster into these tests

@@ -13,9 +13,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/internal/coalesce"
-	"github.com/scree-db/scree/internal/net/txnrpc"
 	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/txnrpc"
 )
 
 // Local reads (TxnOptions.LocalReads). A follower in the client's process serves a read if it is given a storage.ReadBarrier from

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
-	"github.com/scree-db/scree/internal/net/txnrpc"
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/txnrpc"
 )
 
 // Remote is a Store in another process, reached over gRPC.

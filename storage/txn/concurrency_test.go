@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/scree-db/scree/storage/mvcc"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // Readers find just the locks in memory that are in their way, whether they ask for keys or for ranges.

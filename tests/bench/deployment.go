@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // topology is the set of processes of a deployment. It implements flag.Value.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // BenchmarkOverwritten compares scans of a table that was written once with those of one of the same contents that was

@@ -28,7 +28,7 @@ import (
 	"github.com/scree-db/scree/storage/mvcc"
 	"github.com/scree-db/scree/storage/storagetest"
 	"github.com/scree-db/scree/storage/txn"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 var (

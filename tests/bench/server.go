@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/tests/launch"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // server is a MySQL-speaking server that the benchmark starts and stops, on loopback ports that were free.

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 const (

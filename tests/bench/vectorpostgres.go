@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 // pgvector is PostgreSQL with an HNSW index of default parameters. It uses no parallel workers, so the CPU time of a session is

@@ -13,7 +13,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/clientsuite/launch"
+	"github.com/scree-db/scree/tests/lib/clientsuite/launch"
 )
 
 const explained = `document.querySelector('.interval[aria-busy="false"]')`

@@ -13,7 +13,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/clientsuite"
+	"github.com/scree-db/scree/tests/lib/clientsuite"
 )
 
 // open opens the console in a browser window of the given size. $SCREE_CONSOLE selects a running console instead of a new cluster.

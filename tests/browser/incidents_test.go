@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/clientsuite/launch"
+	"github.com/scree-db/scree/tests/lib/clientsuite/launch"
 )
 
 // shop is a cluster with an application that runs at all nodes.

@@ -13,8 +13,8 @@ import (
 	_ "github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/clientsuite/launch"
-	"github.com/scree-db/scree/tests/clientsuite/ports"
+	"github.com/scree-db/scree/tests/lib/clientsuite/launch"
+	"github.com/scree-db/scree/tests/lib/clientsuite/ports"
 )
 
 // node is one of three processes with all roles.

@@ -4,7 +4,7 @@ package client
 import (
 	"testing"
 
-	"github.com/scree-db/scree/tests/clientsuite"
+	"github.com/scree-db/scree/tests/lib/clientsuite"
 )
 
 var version = clientsuite.Version{

@@ -2,9 +2,9 @@ module github.com/scree-db/scree/tests/client-2023
 
 go 1.26
 
-replace github.com/scree-db/scree/tests/clientsuite => ../clientsuite
+replace github.com/scree-db/scree/tests/lib/clientsuite => ../lib/clientsuite
 
-require github.com/scree-db/scree/tests/clientsuite v0.0.0-00010101000000-000000000000
+require github.com/scree-db/scree/tests/lib/clientsuite v0.0.0-00010101000000-000000000000
 
 require (
 	filippo.io/edwards25519 v1.2.0 // indirect

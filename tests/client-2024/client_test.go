@@ -7,7 +7,7 @@ import (
 	"github.com/tikv/client-go/v2/tikv"
 	"github.com/tikv/client-go/v2/txnkv"
 
-	"github.com/scree-db/scree/tests/clientsuite"
+	"github.com/scree-db/scree/tests/lib/clientsuite"
 )
 
 var version = clientsuite.Version{

@@ -2,10 +2,10 @@ module github.com/scree-db/scree/tests/client-2026
 
 go 1.26
 
-replace github.com/scree-db/scree/tests/clientsuite => ../clientsuite
+replace github.com/scree-db/scree/tests/lib/clientsuite => ../lib/clientsuite
 
 require (
-	github.com/scree-db/scree/tests/clientsuite v0.0.0-00010101000000-000000000000
+	github.com/scree-db/scree/tests/lib/clientsuite v0.0.0-00010101000000-000000000000
 	github.com/tikv/client-go/v2 v2.0.8-0.20260803075849-c3b50791b9fb
 )
 

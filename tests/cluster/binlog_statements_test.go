@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/replication/changes/changestest"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // These tests check the binary log from the side of its readers: replicas and change-data-capture libraries.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/gcquery"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // A client's proposal passes neither an SQL transaction that is too young to have a barrier, nor a life time that was raised.

@@ -20,7 +20,7 @@ import (
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/storage/mvcc"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 const (

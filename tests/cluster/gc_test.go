@@ -21,7 +21,7 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // These tests watch garbage collection from outside: through SQL, with a life time of moments.

@@ -20,7 +20,7 @@ import (
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // cluster has three placement drivers, three stores and a gateway. They share the test's process, but no connections.

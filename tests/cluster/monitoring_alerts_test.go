@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/scree-db/scree/server/stopcheck"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // Every alert has a runbook line, and every metric that it names exists. A misspelled name would silence the alert.

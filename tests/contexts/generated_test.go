@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/tests/deployment"
-	"github.com/scree-db/scree/tests/sqlgen"
-	"github.com/scree-db/scree/tests/sqlgen/corner"
-	"github.com/scree-db/scree/tests/sqlgen/randomschema"
+	"github.com/scree-db/scree/tests/lib/deployment"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
+	"github.com/scree-db/scree/tests/lib/sqlgen/randomschema"
 )
 
 // workload is the tables and statements that a generator makes of a seed.

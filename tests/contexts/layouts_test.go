@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
 )
 
 // layout is a physical form of a table that must not change the result of any statement.

@@ -3,8 +3,8 @@
 //
 // A context is a locking clause, a view, an isolation level, a protocol, and so on. A layout is a kind of key, index, partitioning
 // or history of a table. Each is a row of a table, in contexts_test.go and layouts_test.go. The queries of testdata/sql run in
-// contexts, and the statements of tests/sqlgen under layouts and there in contexts. The seed chooses the layouts, and samples
-// contexts and pairs of them. It also chooses the cluster; see tests/deployment.
+// contexts, and the statements of tests/lib/sqlgen under layouts and there in contexts. The seed chooses the layouts, and samples
+// contexts and pairs of them. It also chooses the cluster; see tests/lib/deployment.
 //
 // A difference is another result, an error that the context's row does not list, or a statement that does not end. Its report has
 // the statements of the trial; with -artifacts, those that create the tables are kept in a file. The first of these commands runs
@@ -27,7 +27,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/tests/deployment"
+	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
 // defaultSeeds has each layout at least once.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
 )
 
 // result is the outcome of a query, of a change, or of both.

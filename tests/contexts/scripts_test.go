@@ -13,9 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/deployment"
-	"github.com/scree-db/scree/tests/sqlgen"
-	"github.com/scree-db/scree/tests/sqlscript"
+	"github.com/scree-db/scree/tests/lib/deployment"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlscript"
 )
 
 func words(alternatives string) *regexp.Regexp {

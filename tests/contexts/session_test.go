@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/deployment"
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/deployment"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 // session is a connection of each protocol, with equal settings.

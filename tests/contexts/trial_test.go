@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
 )
 
 // subject is a statement with the result that every context must reproduce.

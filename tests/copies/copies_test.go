@@ -18,7 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/mariadbtest"
 )
 
 var (

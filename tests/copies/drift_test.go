@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 // channelWarnings returns the warnings of the cluster's channel.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/dumptest"
+	"github.com/scree-db/scree/tests/lib/dumptest"
 )
 
 // testDump dumps a database of the cluster after each round, and loads it into the target, which may be the cluster itself.

@@ -23,8 +23,8 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/storage/engine"
-	"github.com/scree-db/scree/tests/sqlgen"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 var (
@@ -68,7 +68,7 @@ func TestOptimizationsPreserveResults(t *testing.T) {
 		t.Logf("not applied yet: %v", f.unapplied())
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { f.run(t, seed) })
 	}
-	require.Empty(t, f.unapplied(), "these optimizations were never applied: add a shape to tests/sqlgen that triggers them")
+	require.Empty(t, f.unapplied(), "these optimizations were never applied: add a shape to tests/lib/sqlgen that triggers them")
 }
 
 // extraSeeds is how many more seeds may run until every optimization has been applied. A single seed can miss a rare shape.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
 )
 
 type session struct{ conn *sql.Conn }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // TestSkewedJoins checks the estimates of joins whose foreign keys are skewed, and whose predicates are correlated across tables. A

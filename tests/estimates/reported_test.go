@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // reportedSchema reproduces plan problems that users of other databases report: an index that matches ORDER BY but finds rows late

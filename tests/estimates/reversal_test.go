@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // TestRoleReversal joins a table with an intermediate result that is estimated to be smaller, but is much larger. Each kind of join

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // tpccSchema has the TPC-C tables with the indexes that its statements need.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/dumptest"
+	"github.com/scree-db/scree/tests/lib/dumptest"
 )
 
 // catalogQueries describe the current database in terms that do not depend on the server.

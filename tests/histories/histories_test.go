@@ -1,5 +1,5 @@
 // Package histories runs generated histories: a seeded schema that mixes features, and then the interleaved changes, queries,
-// transactions and DDL of three sessions on different nodes. The seed also chooses the cluster; see tests/deployment.
+// transactions and DDL of three sessions on different nodes. The seed also chooses the cluster; see tests/lib/deployment.
 //
 // Every statement also runs on a reference, and must have the same outcome, affected rows and effect on the tables. The reference
 // is the MySQL server of -judge. Without that flag it is a second database of the same cluster, with one gateway, plain views and
@@ -29,7 +29,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/deployment"
+	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
 const defaultSeeds, defaultSteps = 8, 400

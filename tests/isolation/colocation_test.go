@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/deployment"
+	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
 // TestColocation runs the transactions of tenants on four nodes, until all commit in one phase. Each inserts a row with a foreign

@@ -13,7 +13,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlscript"
+	"github.com/scree-db/scree/tests/lib/sqlscript"
 )
 
 // testConcurrency runs scripts of several sessions, in databases of their own. The block "sql a" runs statements in session

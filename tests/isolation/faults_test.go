@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/deployment"
+	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
 // faultWeights makes kills rare, because a restart takes seconds.

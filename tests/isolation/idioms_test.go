@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/tests/deployment"
+	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
 var (

@@ -1,6 +1,6 @@
 // Package isolation runs scripts in which sessions on different nodes read, lock and wait for each other. The seed chooses the
-// cluster (see tests/deployment) and the node of each session. If the cluster has range locks, the scripts also run without them.
-// TestIdioms checks the data that concurrent clients of typical applications leave behind, optionally under faults.
+// cluster (see tests/lib/deployment) and the node of each session. If the cluster has range locks, the scripts also run without
+// them. TestIdioms checks the data that concurrent clients of typical applications leave behind, optionally under faults.
 //
 // With -judge, MySQL runs the scripts instead; it needs performance_schema. To record its answers in testdata/sql/concurrency:
 //
@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/tests/deployment"
+	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
 var (

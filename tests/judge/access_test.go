@@ -7,10 +7,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/tests/deployment"
+	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
-// TestAccess runs the tests of privileges on the cluster that -seed chooses; see tests/deployment.
+// TestAccess runs the tests of privileges on the cluster that -seed chooses; see tests/lib/deployment.
 func TestAccess(t *testing.T) {
 	run := func(t *testing.T, ours gateways) {
 		t.Run("resolution", func(t *testing.T) { testResolution(t, ours) })

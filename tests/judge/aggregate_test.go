@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/scree-db/scree/tests/sqlgen/corner"
+	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
 )
 
 // aggregates are aggregate functions of a column, @.

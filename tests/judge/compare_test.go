@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlgen/corner"
+	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
 )
 
 // comparison evaluates expressions on Scree and on the oracle, and counts their differences.

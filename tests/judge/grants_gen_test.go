@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
 )
 
 // tableGrants are an account's privileges on a table. The slices have an element for each column.

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
 )
 
 var grantRounds = flag.Int("grants", 8, "how many sets of grants testRandomGrants tries, each with 150 statements")

@@ -22,8 +22,8 @@ import (
 	_ "github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlgen/corner"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 var (

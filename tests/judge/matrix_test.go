@@ -11,7 +11,7 @@ import (
 
 	kernels "github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/tests/sqlgen/corner"
+	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
 )
 
 // functionsWithoutTemplate are the functions of the planner whose results cannot be compared with MySQL's, by reason.
@@ -56,5 +56,5 @@ func TestEveryFunctionHasTemplate(t *testing.T) {
 			missing = append(missing, name)
 		}
 	}
-	require.Empty(t, missing, "add templates to tests/sqlgen/corner")
+	require.Empty(t, missing, "add templates to tests/lib/sqlgen/corner")
 }

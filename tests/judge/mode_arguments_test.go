@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlgen/corner"
+	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
 )
 
 // testTimeOfDay compares a TIME with DATETIME parameters, whose dates do not count.

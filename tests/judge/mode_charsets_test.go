@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // TestOtherCharacterSets shows that text keeps its meaning on its way into definitions, files and dumps. The expected values are

@@ -12,7 +12,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlgen/randomschema"
+	"github.com/scree-db/scree/tests/lib/sqlgen/randomschema"
 )
 
 // Larger numbers need a disposable server: MySQL 9.7.4 crashes on procedure 182 of the default seed.

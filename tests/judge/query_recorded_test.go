@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlgen"
-	"github.com/scree-db/scree/tests/sqlgen/randomschema"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlgen/randomschema"
 )
 
 // The sample of queries whose oracle results are recorded.

@@ -13,8 +13,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlgen"
-	"github.com/scree-db/scree/tests/sqlgen/randomschema"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqlgen/randomschema"
 )
 
 var queries = flag.Int("queries", 3000, "how many whole queries TestQueries draws")

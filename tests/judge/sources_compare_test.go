@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
-	"github.com/scree-db/scree/tests/sqlgen/corner"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // sourceCase is a call whose argument comes from a source, with the answer of a server.

@@ -13,7 +13,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlgen/corner"
+	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
 )
 
 // asWireType passes the argument with a type of the binary protocol that database/sql's driver never sends.

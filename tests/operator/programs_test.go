@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/launch"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // client are the connection options of MySQL's own clients.

@@ -14,7 +14,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 // pt-online-schema-change copies tables with a simple and a composite key in chunks, and loses no write.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/scree-db/scree/executor/wasm/wasmtest"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // BenchmarkSumOverKeys sums a JSON field of a million transactional keys: in the store, and in a client that scans them over gRPC.

@@ -30,7 +30,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/planclient"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // cluster has three stores with TLS. The client "app" may read only its own keys.

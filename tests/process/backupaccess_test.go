@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 // An encrypted backup is restored into a playground, whose statements obey the configured S3 endpoints.

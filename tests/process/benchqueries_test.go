@@ -17,7 +17,7 @@ import (
 	"github.com/scree-db/scree/internal/bench/runner"
 	"github.com/scree-db/scree/internal/bench/sets"
 	"github.com/scree-db/scree/internal/tpch"
-	"github.com/scree-db/scree/tests/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/mariadbtest"
 )
 
 // duckDBDirectory has the program that "make duckdb" installs.

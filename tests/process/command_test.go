@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // A data directory has one process; SIGTERM ends that with code 0, and the next one finds the data.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/launch"
-	"github.com/scree-db/scree/tests/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/mariadbtest"
 )
 
 // examplePrelude defines the programs of the manual's examples. It adds the test cluster's addresses to scree, and shortens the

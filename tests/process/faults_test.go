@@ -15,8 +15,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/launch"
-	"github.com/scree-db/scree/tests/leaks"
+	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/leaks"
 )
 
 // faultCluster is a placement driver, three stores and a gateway, each a process of its own, behind relays.

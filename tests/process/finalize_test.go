@@ -13,7 +13,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/feature"
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 // This file has the steps of TestReleases that concern the cluster version.

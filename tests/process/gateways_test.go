@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/leaks"
+	"github.com/scree-db/scree/tests/lib/leaks"
 )
 
 // gatewayPair is a cluster with two gateways.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 // TestPasswordFromEnvironment checks that commands read root's password from MYSQL_PWD, mention that variable when a login fails,

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/launch"
-	"github.com/scree-db/scree/tests/leaks"
+	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/leaks"
 )
 
 // TestPlacementDriversFail kills, suspends and stops the leader of three placement drivers while clients write to three stores. No

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/deployment"
+	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
 // TestNodeKill kills the node that issues timestamps, in MySQL mode, while a restricted account writes at all three nodes.

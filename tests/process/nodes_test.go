@@ -19,8 +19,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/internal/net/certificate"
-	"github.com/scree-db/scree/tests/launch"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // nodeCluster starts nodes on one port offset.

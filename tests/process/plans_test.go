@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 func tempFile(t *testing.T, name, text string) string {

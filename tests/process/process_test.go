@@ -21,8 +21,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/launch"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 func TestMain(m *testing.M) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/mariadbtest"
 )
 
 // shopSchema has tables whose row changes depend on each other: unique key values that move between rows, and cascading foreign

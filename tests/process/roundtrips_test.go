@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/leaks"
+	"github.com/scree-db/scree/tests/lib/leaks"
 )
 
 // optimizationUse matches the metrics of the optimizations that save round trips.

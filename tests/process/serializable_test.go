@@ -15,8 +15,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/leaks"
-	"github.com/scree-db/scree/tests/listappend"
+	"github.com/scree-db/scree/tests/lib/leaks"
+	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
 // TestSerializableThroughFaults has clients read sets of rows by predicates and insert into them, while regions split and each

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 // TestServiceManager checks that a process reports readiness and shutdown through sd_notify, reopens its rotated log on SIGHUP, and

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/leaks"
+	"github.com/scree-db/scree/tests/lib/leaks"
 )
 
 // TestStoresJoinAndLeave adds two stores to three, removes one, replaces the disk of one, and removes a dead one, while clients

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/mariadbtest"
 )
 
 // TestTPCCThroughFaults runs TPC-C on a cluster and on a MySQL server that replicate to each other, while each store and gateway is

@@ -7,7 +7,7 @@ import (
 
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
-	"github.com/scree-db/scree/tests/launch"
+	"github.com/scree-db/scree/tests/lib/launch"
 )
 
 // This file has the steps of TestReleases that concern a backup schedule, which the gateways of both releases run in turn.

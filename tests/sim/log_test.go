@@ -20,7 +20,7 @@ import (
 	"github.com/scree-db/scree/raftstore/raftsim"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
-	"github.com/scree-db/scree/tests/listappend"
+	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
 // TestSeedsLog simulates gateways that write the change log while clients write rows; both crash at random. The log must contain

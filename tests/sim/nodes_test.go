@@ -15,7 +15,7 @@ import (
 	"github.com/scree-db/scree/server/kvservice"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/listappend"
+	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
 // TestNodes runs seeds of chaos on three nodes, whose clients use all optimizations that save round trips. The history has no

@@ -11,7 +11,7 @@ import (
 
 	"github.com/scree-db/scree/raftstore/raftsim"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/listappend"
+	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
 // TestRangeLocks runs the workload of TestSerializable with range locks instead of validated reads. Failures, splits, merges and

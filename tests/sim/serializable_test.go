@@ -13,7 +13,7 @@ import (
 
 	"github.com/scree-db/scree/raftstore/raftsim"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/listappend"
+	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
 // TestSerializable runs seeds of chaos in which serializable transactions of all kinds scan ranges and insert keys into them. Their

@@ -27,7 +27,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/raftstore/raftsim"
-	"github.com/scree-db/scree/tests/listappend"
+	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
 var (

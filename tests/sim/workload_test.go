@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/raftstore/raftsim"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/listappend"
+	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/tpch"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // duckDBCase is a statement with the rows that DuckDB returns; see testdata/analytical/reference.py.

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/tpch"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // Joins with a small side run on the stores, region by region, and give what they give at the root; so do those whose small

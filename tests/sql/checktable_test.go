@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // TestCheckTableComparesStrings corrupts an index entry so that its restored string has a trailing space that the row lacks. Index

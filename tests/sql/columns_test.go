@@ -18,8 +18,8 @@ import (
 
 	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/tests/sqlscript"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/sqlscript"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // TestScriptsOverColumns runs the scripts with every query asked twice: when it comes again, what it reads has been copied by

@@ -17,7 +17,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlscript"
+	"github.com/scree-db/scree/tests/lib/sqlscript"
 )
 
 // systemZone is the process's time zone in all tests of this package. Its daylight saving shift is half an hour.

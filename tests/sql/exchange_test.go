@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/tpch"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // exchangeColumns are the columns of both tables of newExchange. There is one type for each method of hashing keys.

@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 var scannedRows = regexp.MustCompile(`(?m)Scan_\d+\S*\t[\d.]+\t(\d+)\t`)

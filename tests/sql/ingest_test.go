@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // TestIndexBuildAcrossSplits builds indexes from a remote gateway on several stores while their regions split.

@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/sqlscript"
+	"github.com/scree-db/scree/tests/lib/sqlscript"
 )
 
 // TestInsertIDs checks the affected-row count and insert ID in the OK packet of DML statements, and LAST_INSERT_ID() afterwards.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // TestInsertPrivileges checks that neither a CTE nor a row alias hides a table from the privilege check of an INSERT.

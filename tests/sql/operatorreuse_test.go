@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/tests/sqlscript"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/sqlscript"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // reusedQueries have parameters only in their key ranges, unless a comment says otherwise.

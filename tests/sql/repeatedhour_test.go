@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // A copy of a TIMESTAMP in the hour that repeats when clocks are set back keeps its instant, or else the statement warns.

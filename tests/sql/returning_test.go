@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/tests/sqlscript"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/sqlscript"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // TestReturning checks the column names and rows of statements with a RETURNING clause. The judge of testdata/returning is MariaDB.

@@ -18,7 +18,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // SPLIT TABLE divides the rows of tables with composite and non-integer keys where it is asked to, and queries still find them.

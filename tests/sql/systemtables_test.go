@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes/changestest"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // recordedColumns has a line for each system table and SHOW statement of MySQL 8.4: its name and its columns, separated by tabs.

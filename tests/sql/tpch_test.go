@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/raftstore"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // These tests check the 22 queries end to end: rows loaded over MySQL, queries through pushed DAGs, answers compared

@@ -17,7 +17,7 @@ import (
 
 	"github.com/scree-db/scree/internal/simd"
 	"github.com/scree-db/scree/internal/tpch"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // vectorModel is a table with a vector index, and the rows that it should have.

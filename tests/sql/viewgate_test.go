@@ -7,7 +7,7 @@ import (
 
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/pdclient"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 type placementOf05 struct{ *pdclient.Client }

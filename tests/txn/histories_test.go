@@ -16,7 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/listappend"
+	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // startSource starts a cluster whose gateway serves a binary log, and returns a session there, its address and its directory.

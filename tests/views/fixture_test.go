@@ -26,7 +26,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/storage/kvclient"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // fixture is a cluster with a session at each of two gateways. The requests of the remote one pass through faults.

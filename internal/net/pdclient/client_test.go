@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 func TestMain(m *testing.M) {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/tests/ports"
+	"github.com/scree-db/scree/tests/lib/ports"
 )
 
 // Until an election has ended, members name the leader that has stopped.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/storage/backuptask"
 )
 
 // at returns the timestamp of a Unix time in seconds.

@@ -17,9 +17,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/executor/pairsort"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/feature"
-	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 )
 

@@ -21,16 +21,16 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
-	"github.com/scree-db/scree/internal/files/tabular"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/storage/backuptask"
 )
 
 // Format is the newest backup format version. This release reads all versions up to this one. Format 2 adds timelines, and an

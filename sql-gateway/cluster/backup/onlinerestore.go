@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

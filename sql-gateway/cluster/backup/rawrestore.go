@@ -15,7 +15,7 @@ import (
 
 	"github.com/scree-db/scree/codec/rawvalue"
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/internal/backuptask"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

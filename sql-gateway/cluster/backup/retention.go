@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/tso"
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/invariants"
+	"github.com/scree-db/scree/storage/backuptask"
 )
 
 // ownContents is the part of a location that the schedules of this cluster have written. A schedule relies on nothing else, and

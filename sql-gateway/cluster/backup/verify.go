@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/storage/backuptask"
 )
 
 // Verify reads every file in the backup location and returns all problems: damaged or missing files, gaps in the log,

@@ -10,9 +10,9 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"google.golang.org/grpc"
 
-	"github.com/scree-db/scree/internal/backuptask"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/scree-db/scree/internal/files/pairsort"
+	"github.com/scree-db/scree/executor/pairsort"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"

@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/exec/dml/dmltest"
-	_ "github.com/scree-db/scree/tests/seeded"
+	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
 // modelRow is a row of the model: an integer key, a unique number and a unique text without case.

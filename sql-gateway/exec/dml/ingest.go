@@ -4,8 +4,8 @@ import (
 	"bytes"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/pairsort"
 	"github.com/scree-db/scree/executor/spill"
-	"github.com/scree-db/scree/internal/files/pairsort"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/spatial"
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"

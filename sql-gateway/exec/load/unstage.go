@@ -7,7 +7,7 @@ import (
 	"errors"
 
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/internal/files/pairsort"
+	"github.com/scree-db/scree/executor/pairsort"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )

@@ -15,7 +15,7 @@ import (
 
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/files/objectstore"
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 

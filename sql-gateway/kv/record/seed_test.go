@@ -1,3 +1,3 @@
 package record_test
 
-import _ "github.com/scree-db/scree/tests/seeded" // property tests draw the same cases in every run
+import _ "github.com/scree-db/scree/tests/lib/seeded" // property tests draw the same cases in every run

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/files/fileimport"
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/fileimport"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
 
 // The browser imports a file in three steps: it uploads the file, surveys it again whenever the user changes the read options, and

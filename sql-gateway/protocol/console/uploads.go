@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor/spill"
-	"github.com/scree-db/scree/internal/files/fileimport"
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/fileimport"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/charset"
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
 
 // INSERT rounds, truncates and reinterprets some values without a warning, even in strict mode, and an ingestion cannot return

@@ -12,7 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/internal/files/pairsort"
+	"github.com/scree-db/scree/executor/pairsort"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 

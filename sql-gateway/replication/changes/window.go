@@ -9,7 +9,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/cdcpb"
 
-	"github.com/scree-db/scree/internal/files/pairsort"
+	"github.com/scree-db/scree/executor/pairsort"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/storage/kvclient"
 )

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
-	"github.com/scree-db/scree/tests/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/mariadbtest"
 )
 
 // TestEqualOrNamed checks that each object either arrives exactly, or is named with a reason. The cases share their servers.

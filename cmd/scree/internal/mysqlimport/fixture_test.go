@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
-	"github.com/scree-db/scree/tests/mariadbtest"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/tests/lib/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // fixture is a source and a cluster.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
-	"github.com/scree-db/scree/tests/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/mariadbtest"
 )
 
 func TestSwitchChecksChannels(t *testing.T) {

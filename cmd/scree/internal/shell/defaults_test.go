@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/cmd/scree/internal/shell"
-	"github.com/scree-db/scree/internal/files/fileimport"
-	"github.com/scree-db/scree/internal/files/tabular"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/sql-gateway/files/fileimport"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // Global defaults and init_connect neither lose nor change what files and scripts import, nor hide what went wrong.

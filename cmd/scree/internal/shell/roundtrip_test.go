@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/cmd/scree/internal/shell"
-	"github.com/scree-db/scree/internal/files/fileimport"
-	"github.com/scree-db/scree/internal/files/tabular"
-	"github.com/scree-db/scree/tests/testcluster"
+	"github.com/scree-db/scree/sql-gateway/files/fileimport"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
+	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // pieces are what random texts consist of: everything that a format quotes or escapes, and what looks like another type.

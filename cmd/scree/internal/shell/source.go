@@ -8,7 +8,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/scree-db/scree/internal/files/tabular"
+	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
 
 // source runs the statements of a file.
