@@ -89,7 +89,8 @@ func (e *evaluator) evalEncoded(i int, b Batch) (arrow.Array, error) {
 
 // isStable reports whether the columns that dense returns for b outlive the next batch.
 func (e *evaluator) isStable(b Batch) bool {
-	return b.Sel == nil && hasStableBatches(e.in) && !slices.ContainsFunc(e.cols, func(a arrow.Array) bool { return !slices.Contains(b.Cols, a) })
+	return b.Sel == nil && hasStableBatches(e.in) &&
+		!slices.ContainsFunc(e.cols, func(a arrow.Array) bool { return !slices.Contains(b.Cols, a) })
 }
 
 // dense evaluates the expressions on b and returns columns that hold only the selected rows. They are valid until the next call.

@@ -352,8 +352,8 @@ func quickselect[T cmp.Ordered](items []T, rank int) T {
 	return items[rank]
 }
 
-// partition moves the items below the pivot to the front, or else those that equal it, and returns their number. For numbers it has no
-// branch on their values.
+// partition moves the items below the pivot to the front, or else those that equal it, and returns their number. For numbers it
+// has no branch on their values.
 func partition[T cmp.Ordered](items []T, pivot T, equal bool) (n int) {
 	for i, v := range items {
 		items[i], items[n] = items[n], v

@@ -33,7 +33,8 @@ const (
 
 // suits reports whether to call candidates for a batch.
 func (p *prefilter) suits(x *Context, rows rowset) bool {
-	if p.pause--; p.pause >= 0 || rows.n < prefilterRowsMin || 4*rows.len() <= rows.n || !x.Enabled(optimization.PatternSpecialization) {
+	if p.pause--; p.pause >= 0 || rows.n < prefilterRowsMin || 4*rows.len() <= rows.n ||
+		!x.Enabled(optimization.PatternSpecialization) {
 		return false
 	}
 	if p.prepare != nil {

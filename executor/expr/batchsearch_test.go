@@ -33,7 +33,8 @@ func TestTextKernelsMatchEvaluation(t *testing.T) {
 		b.Cols = []arrow.Array{values.Array()}
 		constant := func(form string) *tipb.Expr { return strConst(rapid.StringMatching(form).Draw(r, "constant"), text) }
 		result, input := &tipb.FieldType{Tp: column.TypeLongLong, Flen: 1, Collate: text.Collate}, []*tipb.FieldType{text}
-		like := call(tipb.ScalarFuncSig_LikeSig, result, colRef(0), constant(`%(`+letter+`{1,3}[%_]){0,2}`+letter+`{0,2}%?`), intConst('\\'))
+		pattern := constant(`%(` + letter + `{1,3}[%_]){0,2}` + letter + `{0,2}%?`)
+		like := call(tipb.ScalarFuncSig_LikeSig, result, colRef(0), pattern, intConst('\\'))
 		y := constant(letter + `{0,2}`)
 		in := call(tipb.ScalarFuncSig_InString, result, colRef(0), y, constant(letter+`{0,3}`))
 		positive := func(e *tipb.Expr) *tipb.Expr { return call(tipb.ScalarFuncSig_GTInt, boolType, e, intConst(0)) }

@@ -119,7 +119,8 @@ func (c *chars) count(s []byte) int {
 	return runeCount(s)
 }
 
-// runeCount is utf8.RuneCount, which copies any text that is not ASCII. It counts the continuation bytes of valid text eight at a time.
+// runeCount is utf8.RuneCount, which copies any text that is not ASCII. It counts the continuation bytes of valid text,
+// eight at a time.
 func runeCount(s []byte) int {
 	const high = 0x8080808080808080
 	n, rest, seen := len(s), s, uint64(0)

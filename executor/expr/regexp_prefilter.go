@@ -92,7 +92,7 @@ func (w *literalPrefilter) excludes(text []byte) bool {
 	return !slices.ContainsFunc(w.list, func(word []byte) bool { return bytes.Contains(text, word) })
 }
 
-// isEastAsian reports whether r lies in the blocks of kana, Han or Hangul, which have no case. That saves a search in Unicode's tables.
+// isEastAsian reports whether r lies in the blocks of kana, Han or Hangul, which have no case. That saves a binary search.
 func isEastAsian(r rune) bool { return r >= 0x3000 && r < 0xa000 || r >= 0xac00 && r < 0xd800 }
 
 func hasCase(r rune) bool { return !isEastAsian(r) && unicode.SimpleFold(r) != r }

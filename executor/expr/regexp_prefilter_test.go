@@ -16,6 +16,7 @@ func TestLiteralPrefilterExcludesNoMatch(t *testing.T) {
 		"a", "ab", "K", "k", "ä", "b*", "a+", "(ab|k)", "(a|b*)", "(?i:ab)", "[ak]", "|", "(ba){2}", "(ab){0,1}", ".", "^", "$",
 		"σ", "Я", "中", "\ufffd",
 	})
+	letter := rapid.SampledFrom([]rune("abABkK\u212aäÄςΣя中"))
 	excluded := 0
 	rapid.Check(t, func(r *rapid.T) {
 		text := rapid.SampledFrom([]string{"", "(?i)"}).Draw(r, "flags")
@@ -23,7 +24,7 @@ func TestLiteralPrefilterExcludesNoMatch(t *testing.T) {
 			text += p
 		}
 		re, prefilter := regexp.MustCompile(text), newLiteralPrefilter(text)
-		for _, s := range rapid.SliceOfN(rapid.StringOfN(rapid.SampledFrom([]rune("abABkK\u212aäÄςΣя中")), 0, 6, -1), 30, 30).Draw(r, "texts") {
+		for _, s := range rapid.SliceOfN(rapid.StringOfN(letter, 0, 6, -1), 30, 30).Draw(r, "texts") {
 			if s = strings.ReplaceAll(s, "AA", "\xff"); prefilter.excludes([]byte(s)) {
 				excluded++
 				require.False(r, re.MatchString(s), "%s in %s", text, s)

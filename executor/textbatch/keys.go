@@ -83,7 +83,8 @@ func (k *Keys) Of(from, to int32) []byte {
 // Prefix returns the value.KeyPrefix of data[from:to]. If it is exact, it determines the key.
 func (k *Keys) Prefix(from, to int32) (_ uint64, exact bool) {
 	if key, ok := k.translated(from, to); ok {
-		return binary.BigEndian.Uint64(key[:8]) &^ (math.MaxUint64 >> (8 * len(key))), len(key) == 0 || len(key) <= 8 && key[len(key)-1] != 0
+		exact = len(key) == 0 || len(key) <= 8 && key[len(key)-1] != 0
+		return binary.BigEndian.Uint64(key[:8]) &^ (math.MaxUint64 >> (8 * len(key))), exact
 	}
 	return value.KeyPrefix(k.table.coll, k.data[from:to], 0, math.MaxUint64, &k.scratch), false
 }

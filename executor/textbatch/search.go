@@ -8,7 +8,8 @@ import (
 	"github.com/scree-db/scree/internal/simd"
 )
 
-// Search finds the strings of a batch that may contain a literal. The caller tests each candidate. It is not safe for concurrent use.
+// Search finds the strings of a batch that may contain a literal. The caller tests each candidate. It is not safe for
+// concurrent use.
 type Search struct {
 	// scanners look for different parts of the literal. The first batch leaves only the most selective one.
 	scanners []scanner

@@ -144,8 +144,8 @@ func (r *Runner) alignQuotients(ctx context.Context, p *pair) (change string, er
 	return r.repeatWith(ctx, p, "div_precision_increment = 16", "Scree keeping 16 digits of quotients")
 }
 
-// repeatWith repeats the query on the server after an assignment, and returns change if that alters the answer. The timed answer must
-// be repeatable without it. Otherwise any answer that was wrong only once would pass.
+// repeatWith repeats the query on the server after an assignment, and returns change if that alters the answer. The timed answer
+// must be repeatable without it. Otherwise any answer that was wrong only once would pass.
 func (r *Runner) repeatWith(ctx context.Context, p *pair, assignment, change string) (_ string, err error) {
 	again, _, err := r.server.query(ctx, p.ours.text)
 	if err != nil || !r.equal(p.got, again, p.ours.ordered()) {
