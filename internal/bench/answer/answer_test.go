@@ -42,6 +42,7 @@ func TestCompareValues(t *testing.T) {
 		{"DECIMAL", "0.3333", "DOUBLE", "0.33333333", near},
 		{"DECIMAL", "0.3334", "DOUBLE", "0.33333333", different},
 		{"BIGINT", "3", "DOUBLE", "3.4", different},
+		{"BIGINT", "5000000001", "DOUBLE", "5000000000.0", different},
 		{"DOUBLE", "1e20", "DOUBLE", "1e+20", same},
 		{"DOUBLE", "0.30000000000000004", "DOUBLE", "0.3", near},
 		{"DOUBLE", "1e-20", "DOUBLE", "2e-20", different},

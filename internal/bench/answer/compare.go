@@ -103,8 +103,12 @@ func (r rule) close(a, b sql.NullString) bool {
 	}
 	x, y := number(a.String), number(b.String)
 	allowed := r.tolerance * min(math.Abs(x), math.Abs(y))
-	if _, fraction, ok := strings.Cut(a.String, "."); ok && r.a == Exact && r.b > Exact {
+	switch _, fraction, ok := strings.Cut(a.String, "."); {
+	case r.a != Exact || r.b == Exact:
+	case ok:
 		allowed += math.Pow10(-len(fraction)) / 2
+	case r.tolerance == doubleError && math.Abs(x) < 1<<53: // a double holds such an integer exactly
+		allowed = min(allowed, 0.5)
 	}
 	return math.Abs(x-y) <= allowed
 }
