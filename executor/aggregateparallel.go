@@ -82,7 +82,7 @@ func (p *groupPlan) partitionable() bool {
 			return false
 		case agg.TypePercentileCont, agg.TypePercentileDisc, tipb.ExprType_VarPop, tipb.ExprType_VarSamp, tipb.ExprType_StddevPop,
 			tipb.ExprType_StddevSamp:
-			return p.env.Partial // their digits depend on the order of a group's rows, which only a partitionedAgg keeps
+			return p.env.Partial // a partial aggregation could split their groups, which changes the digits of a variance
 		}
 		return true
 	})

@@ -27,12 +27,7 @@ func filterBits(h uint64) uint64 { return 1<<(h>>58) | 1<<(h>>52&63) | 1<<(h>>46
 
 // contains returns 1 if word has all bits of set, or else 0. The callers count with it instead of branching, so that their cache
 // misses overlap.
-func contains(word, set uint64) int {
-	if word&set == set {
-		return 1
-	}
-	return 0
-}
+func contains(word, set uint64) int { return boolToInt(word&set == set) }
 
 // Add adds hashes.
 func (f *RepeatFilter) Add(hashes []uint64) {

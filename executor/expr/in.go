@@ -129,11 +129,6 @@ func (n *inNode) selector() selectFn {
 		if err != nil {
 			return nil, err
 		}
-		if c, ok := e.(*column.Coded); ok && c.Len() >= in.n {
-			var words vec
-			words.read(c.Words(), column.Bytes)
-			return selectCodes(c, func(code int) bool { return n.member.has(&words, code) != n.invert }, in.rowset, dst), nil
-		}
 		if p, ok := e.(*column.Packed); ok && n.member.dense != nil && p.Width > 0 && p.Len() >= in.n {
 			return dropNulls(column.NullBits(p), n.member.dense.choosePacked(p, n.invert, in.rowset, dst)), nil
 		}

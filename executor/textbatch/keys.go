@@ -18,7 +18,7 @@ const (
 	windowBytes = 8 << 10
 	// blockBytes is the step of translateWide.
 	blockBytes = 2 * chunkBytes
-	// wideBytes is how much text goes to translateWide from a window on in which more than 1/failedShare of the chunks failed.
+	// If more than 1/failedShare of the chunks of a window fail, translateWide takes over for wideBytes of text.
 	wideBytes   = 16 * windowBytes
 	failedShare = 8
 	// paddedBytes is the most that a kernel reads.

@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/internal/chartable"
 )
 
-// wideLookups holds the tables of translateWide, which covers the basic plane.
+// wideLookups holds the tables of translateWide, which covers the Basic Multilingual Plane.
 type wideLookups struct {
 	// The character that a byte begins is chars[base+rest>>shift], where rest has the low six bits of the next two bytes.
 	leads [1 << 8]struct{ base, shift uint32 }

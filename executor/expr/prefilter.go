@@ -33,7 +33,7 @@ const (
 
 // suits reports whether to call candidates for a batch.
 func (p *prefilter) suits(x *Context, rows rowset) bool {
-	if p.pause--; p.pause >= 0 || rows.n < prefilterRowsMin || 4*rows.len() <= rows.n ||
+	if p.pause--; p.pause >= 0 || rows.n < Threshold(x, prefilterRowsMin, 2) || 4*rows.len() <= rows.n ||
 		!x.Enabled(optimization.PatternSpecialization) {
 		return false
 	}
