@@ -32,7 +32,7 @@ func newChars(collation int32, binary bool) (*chars, error) {
 	}
 	c := &chars{binary: binary}
 	if !binary && coll.CaseInsensitive() {
-		c.folder = newFolder(collation, coll)
+		c.folder = newFolder(foldRules{collation: collation}, coll)
 	}
 	return c, nil
 }
@@ -41,6 +41,7 @@ func newChars(collation int32, binary bool) (*chars, error) {
 func newPatternChars(collation int32, binary bool) (*chars, error) {
 	c, err := newChars(collation, binary)
 	if err == nil && c.folder != nil {
+		c.folder = newFolder(foldRules{collation: collation, pattern: true}, c.folder.coll)
 		c.folder.like, _ = c.folder.coll.(value.RuneMatcher)
 	}
 	return c, err

@@ -9,7 +9,7 @@ import (
 )
 
 // folder replaces each character with a representative of those that are equal to it in a collation, so that a search for bytes
-// finds them all. Characters are equal if their sort keys are, but a space equals only itself.
+// finds them all. Characters are equal if their sort keys are. Outside patterns, a space equals only itself.
 //
 // Invariants: folded text is valid UTF-8 and has as many characters as its original. '_' represents itself. Beyond
 // chartable.Limit, the first character that a folder meets represents its class, so the texts of two folders are not comparable.
@@ -30,24 +30,35 @@ type foldTable struct {
 	table  *chartable.Table
 }
 
-// foldTables maps the IDs of collations to *foldTable.
+// foldTables maps foldRules to *foldTable.
 var foldTables sync.Map
 
-func newFolder(id int32, coll value.Collator) *folder {
-	t, ok := foldTables.Load(id)
+// foldRules identifies a foldTable.
+type foldRules struct {
+	collation int32
+	pattern   bool
+}
+
+func newFolder(rules foldRules, coll value.Collator) *folder {
+	t, ok := foldTables.Load(rules)
 	if !ok {
-		t, _ = foldTables.LoadOrStore(id, newFoldTable(coll))
+		t, _ = foldTables.LoadOrStore(rules, newFoldTable(coll, rules.pattern))
 	}
 	return &folder{foldTable: t.(*foldTable)}
 }
 
-func newFoldTable(coll value.Collator) *foldTable {
+func newFoldTable(coll value.Collator, pattern bool) *foldTable {
+	const noBreakSpace = "\u00a0"
 	t := &foldTable{coll: coll, byKey: map[string]rune{string(coll.AppendKey(nil, []byte("_"))): '_'}}
 	for r := range rune(chartable.Limit) {
+		char := string(r)
 		if t.byRune[r] = r; r == ' ' {
-			continue
+			if !pattern || coll.Compare([]byte(" 0"), []byte(noBreakSpace+"0")) != 0 {
+				continue
+			}
+			char = noBreakSpace // has the same weight, which padding does not remove
 		}
-		key := string(coll.AppendKey(nil, []byte(string(r))))
+		key := string(coll.AppendKey(nil, []byte(char)))
 		if first, ok := t.byKey[key]; ok {
 			t.byRune[r] = first
 		} else {

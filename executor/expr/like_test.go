@@ -109,7 +109,7 @@ func TestFoldingMatchesSortKeys(t *testing.T) {
 		coll, err := value.CollatorByID(collation)
 		require.NoError(t, err)
 		keyOf := func(r rune) string { return string(coll.AppendKey(nil, []byte(string(r)))) }
-		f, byKey := newFolder(collation, coll), map[string]rune{}
+		f, byKey := newFolder(foldRules{collation: collation}, coll), map[string]rune{}
 		for r := range rune(0x20000) {
 			folded, key := f.fold(r), keyOf(r)
 			if !utf8.ValidRune(r) || r == ' ' && folded == ' ' {
@@ -130,4 +130,19 @@ func TestCaseMappingMatchesLibrary(t *testing.T) {
 	}
 	require.Equal(t, bytes.ToLower(text), lowerText(nil, text))
 	require.Equal(t, bytes.ToUpper(text), upperText(nil, text))
+}
+
+// The answers are those of MySQL 8.4, whose LOCATE finds only the space itself.
+func TestLikeEquatesSpacesOfEqualWeight(t *testing.T) {
+	for collation, equal := range map[int32]bool{-255: true, -224: true, -246: true, -45: false, -278: false} {
+		c, err := newPatternChars(collation, false)
+		require.NoError(t, err)
+		like := func(text, pattern string) bool { return compileLike([]byte(pattern), '\\', c)([]byte(text)) }
+		require.Equal(t, equal, like("a\u00a0b", "a b"), collation)
+		require.Equal(t, equal, like("a b", "%\u3000%"), collation)
+		require.False(t, like("a\u200bb", "a b"), collation)
+		c, err = newChars(collation, false)
+		require.NoError(t, err)
+		require.Equal(t, -1, c.position([]byte("a\u00a0b"), []byte(" ")), collation)
+	}
 }

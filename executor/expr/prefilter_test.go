@@ -18,7 +18,9 @@ func TestTextKernelsMatchEvaluation(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		collation := rapid.SampledFrom(append([]int32{-46, -63}, foldingCollations...)).Draw(r, "collation")
 		text := &tipb.FieldType{Tp: column.TypeVarchar, Collate: collation}
-		letter := rapid.SampledFrom([]string{`[aÁb ]`, `[еЁиЙ_]`, `[sßий\x{306}\x00的 ]`, `[あアー中丰اآ\x{653}😀]`}).Draw(r, "letters")
+		letter := rapid.SampledFrom([]string{
+			`[aÁb ]`, `[a \x{a0}\x{3000}]`, `[еЁиЙ_]`, `[sßий\x{306}\x00的 ]`, `[あアー中丰اآ\x{653}😀]`,
+		}).Draw(r, "letters")
 		values, b := column.NewBuilder(text, 0), column.Batch{Rows: 60}
 		for i, s := range rapid.SliceOfN(rapid.StringMatching(letter+`{0,9}`), b.Rows, b.Rows).Draw(r, "texts") {
 			if i%11 == 0 {
