@@ -248,48 +248,35 @@ func uvarintLen(n int) int {
 // sort sorts the run. It is called once, after the last add.
 func (r *run) sort() {
 	if !r.sorted {
-		r.sortRefs(r.refs, r.common)
+		r.sortRefs()
 	}
 	r.greatest = bytes.Clone(r.key(r.refs[len(r.refs)-1]))
 }
 
-// radixMin is the number of keys from which a radix sort is faster than comparisons.
-const radixMin = 64
-
-// sortRefs sorts keys whose first common bytes are equal. Those with equal abbreviated keys are abbreviated again: eight bytes may
-// hold only four letters of a collated string.
-func (r *run) sortRefs(refs []ref, common int) {
-	offsets, next, whole := []int(nil), common, len(refs) < 2
-	if len(refs) >= radixMin {
-		offsets, next, whole = r.differingOffsets(refs, common)
+func (r *run) sortRefs() {
+	offsets, whole := r.differingOffsets()
+	for i := range r.refs {
+		r.refs[i].abbrev = abbreviate(r.key(r.refs[i]), offsets)
 	}
-	if next == common {
-		if !whole {
-			slices.SortFunc(refs, func(a, b ref) int { return bytes.Compare(r.key(a)[common:], r.key(b)[common:]) })
-		}
-		return
-	}
-	for i := range refs {
-		refs[i].abbrev = abbreviate(r.key(refs[i]), offsets)
-	}
-	radixSort(refs, len(offsets))
-	for from, to := 0, 0; from < len(refs) && !whole; from = to {
-		for to < len(refs) && refs[to].abbrev == refs[from].abbrev {
+	r.refs = radixSort(r.refs, len(offsets))
+	for from, to := 0, 0; from < len(r.refs) && !whole; from = to {
+		for to < len(r.refs) && r.refs[to].abbrev == r.refs[from].abbrev {
 			to++
 		}
-		r.sortRefs(refs[from:to], next)
+		if to-from > 1 {
+			slices.SortFunc(r.refs[from:to], func(a, b ref) int { return bytes.Compare(r.key(a)[r.common:], r.key(b)[r.common:]) })
+		}
 	}
 }
 
 // scratchRefs pools the second buffer of radixSort.
 var scratchRefs = sync.Pool{New: func() any { return new([]ref) }}
 
-// radixSort sorts refs by their abbreviated keys, which have the given number of bytes.
-func radixSort(refs []ref, digits int) {
+// radixSort sorts refs by their abbreviated keys, which have the given number of bytes. The result replaces refs.
+func radixSort(refs []ref, digits int) []ref {
 	scratch := scratchRefs.Get().(*[]ref)
 	defer scratchRefs.Put(scratch)
 	other := slices.Grow((*scratch)[:0], len(refs))[:len(refs)]
-	*scratch = other
 	for shift := 0; shift < 8*digits; shift += 8 {
 		var next [256]int
 		for _, at := range refs {
@@ -306,9 +293,8 @@ func radixSort(refs []ref, digits int) {
 		}
 		refs, other = other, refs
 	}
-	if digits%2 == 1 {
-		copy(other, refs)
-	}
+	*scratch = other
+	return refs
 }
 
 // abbrevBytes is the length of an abbreviated key. Its bytes are chosen from the first comparedMax bytes after the common prefix.
@@ -319,28 +305,28 @@ const (
 
 // differingOffsets returns the first offsets, at most abbrevBytes of them, at which the keys differ, within the length of the
 // shortest key. Skipping constant bytes pays because encoded integers are mostly zeros and columns are separated by flag bytes.
-// Keys with equal abbreviated keys are equal before the offset next, and entirely if whole is true.
-func (r *run) differingOffsets(refs []ref, common int) (offsets []int, next int, whole bool) {
-	first := r.key(refs[0])
-	end, long := min(len(first), common+comparedMax), len(first)
+// whole is true if the keys differ nowhere else, so that equal abbreviated keys imply equal keys.
+func (r *run) differingOffsets() (offsets []int, whole bool) {
+	first := r.key(r.refs[0])
+	end, long := min(len(first), r.common+comparedMax), len(first)
 	var differs [comparedMax]byte
-	for _, at := range refs {
+	for _, at := range r.refs {
 		key := r.key(at)
 		end, long = min(end, len(key)), max(long, len(key))
-		for i, c := range key[common:end] {
-			differs[i] |= c ^ first[common+i]
+		for i, c := range key[r.common:end] {
+			differs[i] |= c ^ first[r.common+i]
 		}
 	}
-	for i := common; i < end; i++ {
-		if differs[i-common] == 0 {
+	for i := r.common; i < end; i++ {
+		if differs[i-r.common] == 0 {
 			continue
 		}
 		if len(offsets) == abbrevBytes {
-			return offsets, i, false
+			return offsets, false
 		}
 		offsets = append(offsets, i)
 	}
-	return offsets, end, end == long
+	return offsets, end == long
 }
 
 // abbreviate packs the bytes of key at the given offsets into an integer that sorts as they do.
