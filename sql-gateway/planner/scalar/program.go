@@ -26,7 +26,14 @@ type Program struct {
 	// singleUse means that each execution compiles its own Run, with the parameter values as constants. It is set for functions
 	// that have state or side effects, and for those that require constant arguments.
 	singleUse atomic.Bool
+	// manyParameters has the same effect on compilation, but does not restrict the order of evaluation.
+	manyParameters bool
 }
+
+// parameterInputsMax bounds the parameters that are inputs. Each is repeated for all rows of a batch, even if one row needs it.
+const parameterInputsMax = 64
+
+func (p *Program) bindsParameters() bool { return p.manyParameters || p.singleUse.Load() }
 
 // programInput is a column of the row, or a parameter if column is negative.
 type programInput struct {
@@ -44,6 +51,13 @@ func NewProgram(e *Expr, offsets map[*Column]int) (*Program, error) {
 	if p.body, p.inputs, err = lower(e, offsets); err != nil {
 		return nil, err
 	}
+	parameters := 0
+	for _, in := range p.inputs {
+		if in.column < 0 {
+			parameters++
+		}
+	}
+	p.manyParameters = parameters > parameterInputsMax
 	p.singleUse.Store(expr.IsSingleUse(p.body))
 	return p, nil
 }
@@ -109,12 +123,12 @@ type Run struct {
 func (r *Run) compile(values []datum.Datum) (err error) {
 	p := r.program
 	body, inputs := p.body, p.inputs
-	if !p.singleUse.Load() {
+	if !p.bindsParameters() {
 		if r.compiled, err = compileOver(body, inputs, &r.ctx); err != nil {
 			p.singleUse.Store(true)
 		}
 	}
-	if p.singleUse.Load() {
+	if p.bindsParameters() {
 		if body, inputs, err = lower(p.expr.Bind(values), p.offsets); err != nil {
 			return err
 		}
@@ -220,7 +234,7 @@ func repeat(b *column.Builder, d datum.Datum, rows int) (arrow.Array, error) {
 
 // End releases the Run for reuse by later executions.
 func (r *Run) End() {
-	if r.compiled == nil || r.program.singleUse.Load() {
+	if r.compiled == nil || r.program.bindsParameters() {
 		return
 	}
 	r.ctx, r.values = expr.Context{}, nil
