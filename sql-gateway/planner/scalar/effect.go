@@ -96,10 +96,8 @@ func (b *Builder) SessionCall(name string, args []*Expr) (*Expr, error) {
 	return b.volatileCall(tipb.ScalarFuncSig_Lock, name, ConstIntType(21), append([]*Expr{b.TextConst(name)}, args...)...)
 }
 
-var userLockFunctions = []string{"get_lock", "release_lock", "release_all_locks", "is_free_lock", "is_used_lock"}
-
 func (e *Expr) isUserLockCall() bool {
-	return e.Kind == KindFunc && e.Sig == tipb.ScalarFuncSig_Lock && slices.Contains(userLockFunctions, e.Name)
+	return e.Kind == KindFunc && e.Sig == tipb.ScalarFuncSig_Lock && sessionCalls[e.Name].userLock
 }
 
 // CallsUserLock reports whether e calls a user-level lock function, such as GET_LOCK.

@@ -27,10 +27,14 @@ var sessionInfo = map[string]string{
 	"ps_current_thread_id": "CONNECTION_ID", "current_resource_group": "CURRENT_RESOURCE_GROUP",
 }
 
-// sessionCalls act on the session or the server for each row, see expr.Session; the values are their numbers of arguments.
-var sessionCalls = map[string]int{
-	"get_lock": 2, "release_lock": 1, "release_all_locks": 0, "is_free_lock": 1, "is_used_lock": 1, "sleep": 1,
-	"last_insert_id": 1, "validate_password_strength": 1, "ps_thread_id": 1,
+// sessionCalls act on the session or the server for each row, see expr.Session.
+var sessionCalls = map[string]struct {
+	args     int
+	userLock bool
+}{
+	"get_lock": {2, true}, "release_lock": {1, true}, "release_all_locks": {0, true},
+	"is_free_lock": {1, true}, "is_used_lock": {1, true},
+	"sleep": {args: 1}, "last_insert_id": {args: 1}, "validate_password_strength": {args: 1}, "ps_thread_id": {args: 1},
 }
 
 // Session answers functions of the session and the clock with constants.
@@ -51,8 +55,8 @@ func (b *Builder) Session(name string, args []*Expr) (_ *Expr, ok bool, err erro
 		}
 		return e, true, nil
 	}
-	if n, ok := sessionCalls[name]; ok {
-		if len(args) != n {
+	if call, ok := sessionCalls[name]; ok {
+		if len(args) != call.args {
 			return nil, true, sqlerr.New(mysql.ErrWrongParamcountToNativeFct, name)
 		}
 		e, err := b.SessionCall(name, args)
