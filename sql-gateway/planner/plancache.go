@@ -42,6 +42,7 @@ type Reusable struct {
 // planSettings are the session settings, other than system variables, that a plan depends on.
 type planSettings struct {
 	db         string
+	collation  string // see bind.Context.CurrentCollation
 	keepsLocks bool
 	locksReads bool
 	rangeLocks bool
@@ -61,7 +62,7 @@ func settingsOf(ctx *bind.Context) planSettings {
 	if ctx.Views != nil {
 		s.views = ctx.Views.Generation()
 	}
-	s.expr, s.outline = ctx.Expr.Settings(), ctx.Outline
+	s.expr, s.outline, s.collation = ctx.Expr.Settings(), ctx.Outline, ctx.CurrentCollation
 	return s
 }
 

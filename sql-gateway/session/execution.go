@@ -215,6 +215,9 @@ func (e *execution) initPlanContext(c *bind.Context) {
 		Params: in.values, ParamTypes: in.types, Markers: e.markerKind(),
 		Stored: e.into != nil || e.selectsInto, StrictResult: e.intoDeclared && e.s.assignsStrictly(),
 	}
+	if e.collation != "" && e.collation != e.s.vars.At(sysvar.CollationConnection).Text {
+		c.CurrentCollation, _ = e.s.sysVar("collation_connection", false)
+	}
 	if c.RangeLocks = e.s.txn.UsesRangeLocks() && !e.hasAsOf; c.RangeLocks {
 		c.KeepsLocks = true // a locking read by itself waits too
 	}

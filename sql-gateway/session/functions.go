@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -47,11 +46,8 @@ func (f functions) SysVar(name string, global bool) (string, bool) {
 			return "", false
 		}
 	}
-	if name == bind.CurrentCollation {
-		return f.e.s.sysVar("collation_connection", false)
-	}
 	if name == "collation_connection" && !global && f.e.collation != "" {
-		return f.e.collation, true
+		return f.e.s.vars.Compatibility().Value(name, f.e.collation), true
 	}
 	if name == sysvar.ExchangeStores {
 		return strconv.Itoa(f.e.reads.ExchangeStores()), true

@@ -244,7 +244,10 @@ func nameLikeMySQL(fields []logical.Field, node ast.Node) {
 func wireColumns(fields []logical.Field) []wire.Column {
 	out := make([]wire.Column, len(fields))
 	for i, f := range fields {
-		out[i] = wire.Column{DB: f.DB, Table: f.Table, OrigTable: f.OrigTable, Name: f.Name, OrigName: f.OrigName, Type: f.Type}
+		out[i] = wire.Column{
+			DB: f.DB, Table: f.Table, OrigTable: f.OrigTable, Name: f.Name, OrigName: f.OrigName,
+			Type: f.Type, WireType: f.WireType, FullScale: f.FullScale,
+		}
 	}
 	return out
 }

@@ -61,7 +61,7 @@ func newUserVar(val datum.Datum, ft *tipb.FieldType) userVar {
 // after returns v as the next value of a variable that holds old. As in MySQL, a NULL without a type keeps the variable's type, and
 // a NULL string its collation.
 func (v userVar) after(old userVar) userVar {
-	if v.val.IsNull() && (!v.isTyped() || v.isString() && old.isString()) {
+	if v.val.IsNull() && old.ft != nil && (!v.isTyped() || v.isString() && old.isString()) {
 		v.ft = old.ft
 	}
 	return v

@@ -45,6 +45,24 @@ func testBinaryDefinitions(c *client) {
 	assert.Equal(c.t, "[E9E9]", c.try("SELECT CONCAT(HEX(e), accent()) FROM trip"))
 }
 
+// testBinaryTriggersAndEvents is testBinaryDefinitions for the other stored programs.
+func testBinaryTriggersAndEvents(c *client) {
+	c.must("SET NAMES latin1", "CREATE TABLE trip (s TEXT)",
+		"CREATE TRIGGER accent BEFORE INSERT ON trip FOR EACH ROW SET NEW.s = HEX('\xe9')",
+		"CREATE EVENT accent ON SCHEDULE EVERY 1 DAY DISABLE DO SET @s = '\xe9'", "SET NAMES binary")
+	var trigger, event, set, collation string
+	var other any
+	require.NoError(c.t, c.conn.QueryRowContext(c.t.Context(), "SHOW CREATE TRIGGER accent").
+		Scan(&other, &other, &trigger, &set, &collation, &other, &other))
+	c.must("DROP TRIGGER accent", "SET character_set_client = "+set+", collation_connection = "+collation, trigger)
+	require.NoError(c.t, c.conn.QueryRowContext(c.t.Context(), "SHOW CREATE EVENT accent").
+		Scan(&other, &other, &other, &event, &set, &collation, &other))
+	c.must("DROP EVENT accent", "SET character_set_client = "+set+", collation_connection = "+collation, event)
+	c.must("SET NAMES utf8mb4", "INSERT INTO trip VALUES ()")
+	assert.Equal(c.t, "[E9]", c.try("SELECT s FROM trip"))
+	assert.Equal(c.t, "[SET @s = 'é']", c.try("SELECT event_definition FROM information_schema.events WHERE event_name = 'accent'"))
+}
+
 // Outside MySQL mode, a binary connection reads and writes UTF-8, as in release 0.6.0.
 func TestBinaryConnectionOutsideMySQLMode(t *testing.T) {
 	newSite(t, testcluster.Start(t, testcluster.Options{Mode: compat.None}).DSN(""), true).session(func(c *client) {

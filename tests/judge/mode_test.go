@@ -43,6 +43,7 @@ func TestMySQLMode(t *testing.T) {
 	t.Run("binary data", func(t *testing.T) { newSite(t, dsn, true).session(testBinaryData) })
 	t.Run("binary round trips", func(t *testing.T) { newSite(t, dsn, true).session(testBinaryRoundTrips) })
 	t.Run("binary definitions", func(t *testing.T) { newSite(t, dsn, true).session(testBinaryDefinitions) })
+	t.Run("binary triggers and events", func(t *testing.T) { newSite(t, dsn, true).session(testBinaryTriggersAndEvents) })
 	t.Run("atomic loads", func(t *testing.T) { testAtomicLoads(t, newSite(t, dsn, true)) })
 }
 
@@ -185,6 +186,20 @@ func (c *client) try(text string) string {
 	return c.outcome(c.conn.QueryContext(context.Background(), text))
 }
 
+// types returns the names that the driver has for the types of a result.
+func (c *client) types(text string) string {
+	rows, err := c.conn.QueryContext(context.Background(), text)
+	require.NoError(c.t, err)
+	defer rows.Close()
+	columns, err := rows.ColumnTypes()
+	require.NoError(c.t, err)
+	names := make([]string, len(columns))
+	for i, col := range columns {
+		names[i] = col.DatabaseTypeName()
+	}
+	return strings.Join(names, "|")
+}
+
 func (c *client) tryPrepared(text string) string {
 	stmt, err := c.conn.PrepareContext(context.Background(), text)
 	if err != nil {
@@ -234,7 +249,8 @@ func (c *client) resultSet(rows *sql.Rows, width int) string {
 	return "[" + strings.Join(lines, " ") + "]"
 }
 
-// runScripts runs each entry's lines in a session of their own: "do" must succeed, and "check" is compared.
+// runScripts runs each entry's lines in a session of their own: "do" must succeed, and "check" is compared. So are the
+// types of the result of "types".
 func runScripts(s *site, entries []modeEntry) (seen []observation) {
 	for _, e := range entries {
 		s.admin.must(e.lines["admin"]...)
@@ -242,6 +258,9 @@ func runScripts(s *site, entries []modeEntry) (seen []observation) {
 			c.must(e.lines["do"]...)
 			for i, text := range e.lines["check"] {
 				seen = append(seen, observation{fmt.Sprintf("%s %d: %.60s", e.text, i+1, text), c.try(text)})
+			}
+			for _, text := range e.lines["types"] {
+				seen = append(seen, observation{fmt.Sprintf("%s, types: %.60s", e.text, text), c.types(text)})
 			}
 		})
 		s.admin.must(e.lines["after"]...)

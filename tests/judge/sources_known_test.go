@@ -144,7 +144,7 @@ var knownOfSources = []knownOfSource{
 	{"digits of parameters and user variables", func(d sourceDifference) bool {
 		return d.asColumn() && (d.has(`user variable`, `\{v_float\}`) ||
 			d.ours.Failed && d.hasBoth(`temporal`, ` [-*] `, `\{v_(date)?time`) ||
-			d.has(`temporal`, ` / |^(\w*LENGTH|HEX|CRC32|REVERSE|RIGHT|[LR]PAD|INSERT|MID|\w*CONCAT\w*)\(.*\{v_(date)?time`))
+			d.has(`temporal`, ` / `))
 	}},
 	// The same six digits make a decimal of what is an integer for a column.
 	{"digits of parameters and user variables", func(d sourceDifference) bool {
@@ -185,7 +185,8 @@ var knownOfSources = []knownOfSource{
 	}},
 	// TIMEDIFF of a date and a number is NULL in MySQL, except that it reads the text of a date in a parameter as 00:20:20.
 	{lostInPlace, func(d sourceDifference) bool {
-		return d.hasBoth(`text|blob`, `^TIMEDIFF.*\{v_date`, `peers.`+numericValue) && d.ours.Value == "" && d.asColumn()
+		return d.hasBoth(`text|blob`, `^TIMEDIFF.*\{v_date`, `peers.`+numericValue) && d.ours.Value == "" &&
+			(d.asColumn() || re(`^"-?00:20:(19|20)`).MatchString(d.oracle.Value))
 	}},
 	// MySQL subtracts a YEAR from a text as a DOUBLE, but makes the same text in a parameter unsigned and fails.
 	{"signedness of YEAR, BIT and hexadecimal literals", func(d sourceDifference) bool {

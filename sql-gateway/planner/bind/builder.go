@@ -76,9 +76,11 @@ type builder struct {
 
 // rel is a planned query block: its rows and how its columns are called.
 type rel struct {
-	node   logical.Node
-	cols   []*scalar.Column
-	fields []logical.Field
+	// selected is the block whose select list the columns are, or nil.
+	selected *selectBuilder
+	node     logical.Node
+	cols     []*scalar.Column
+	fields   []logical.Field
 	// stored: as a derived table, MySQL would put the rows into a temporary table, which has the digits that are shown.
 	stored bool
 	inputs [][]*name // of the query of a view, by column; see name.inputs
@@ -288,6 +290,10 @@ func Query(ctx *Context, stmt ast.ResultSetNode) (*Bound, error) {
 		}
 		countFoundRows(stmt, r.node)
 		b.callsLock = b.readsAndCallsLocker()
-		return b.bound(r)
+		out, err := b.bound(r)
+		if err == nil && b.InMySQLMode() {
+			b.declareResult(r)
+		}
+		return out, err
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
@@ -80,6 +81,12 @@ func (c *clause) caseMatch(subject, when *scalar.Expr) (*scalar.Expr, error) {
 	if scalar.EvalOf(subject.Type) == scalar.EvalJSON && scalar.EvalOf(when.Type) == scalar.EvalString {
 		var err error
 		if subject, err = c.b.As(subject, scalar.EvalString); err != nil {
+			return nil, err
+		}
+	}
+	if subject.Type.Tp == column.TypeYear && scalar.EvalOf(when.Type) <= scalar.EvalString && c.b.InMySQLMode() { // two digits are not a year here
+		var err error
+		if subject, err = c.b.Cast(subject, scalar.PlainNumberType(subject.Type)); err != nil {
 			return nil, err
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// maxConcatVarchar is the largest group_concat_max_len with which GROUP_CONCAT is a VARCHAR, as in MySQL.
-const maxConcatVarchar = 512
+// maxComputedVarchar is the greatest length with which GROUP_CONCAT, or a new column for computed text, is a VARCHAR, as in MySQL.
+const maxComputedVarchar = 512
 
 // concatType converts the arguments of GROUP_CONCAT and returns its type. As in MySQL, DISTINCT without ORDER BY orders by the
 // arguments. Volatile ones are not evaluated again for that.
@@ -51,7 +51,7 @@ func (b *builder) concatType(f *logical.AggFunc) (*tipb.FieldType, error) {
 		}
 	}
 	switch size := scalar.ByteLen(ft); {
-	case length <= maxConcatVarchar:
+	case length <= maxComputedVarchar:
 	case size < 1<<16:
 		ft.Tp = column.TypeBlob
 	case size < 1<<24:

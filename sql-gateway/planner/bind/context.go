@@ -29,6 +29,8 @@ type Context struct {
 	// ParamTypes are the types of Params.
 	ParamTypes []*tipb.FieldType
 	Markers    scalar.MarkerKind
+	// CurrentCollation is the value of @@collation_connection if the statement was prepared with another, which Vars reports.
+	CurrentCollation string
 	// KeepsLocks: locks of rows matter, because the statement changes others, or is one of several in a transaction.
 	KeepsLocks bool
 	// LocksReads: blocks without a locking clause have one that says FOR SHARE, as the transaction is SERIALIZABLE.

@@ -246,13 +246,17 @@ func (b *builder) param(p *test_driver.ParamMarkerExpr) (*scalar.Expr, error) {
 		ft = b.ctx.ParamTypes[p.Order]
 	}
 	e := b.Marker(b.ctx.Markers, p.Order, d, ft)
-	switch at := b.ctx.places[p.Order]; {
+	at := b.ctx.places[p.Order]
+	if at.ft == nil && b.ctx.Markers == scalar.ClientMarkers {
+		e = b.WithLength(e, scalar.ParameterLength)
+	}
+	switch {
 	case at.ft != nil && !at.assigned:
 		return b.inPlace(e, at)
 	case at.forwarded && (b.fixesTypes || at.aggregated) && !b.ctx.DeclaresColumns: // a new column must hold other bytes too
 		return b.ForwardedMarker(e), nil
 	case b.ctx.Markers == scalar.ClientMarkers:
-		return b.anyValue(e, parameterLength)
+		return b.anyValue(e, scalar.ParameterLength)
 	}
 	return e, nil
 }

@@ -124,7 +124,7 @@ func (b *builder) derived(r *rel, alias string, sc *scope) (logical.Node, []*nam
 		seen[attr] = true
 		src.names = append(src.names, &name{
 			col: r.cols[i], table: src.alias, attr: attr, label: f.Name, tableLabel: alias,
-			origTable: f.OrigTable, origName: f.OrigName, origDB: f.DB, origin: f.Origin,
+			origTable: f.OrigTable, origName: f.OrigName, origDB: f.DB, origin: f.Origin, buffered: r.isBuffered(),
 		})
 	}
 	return r.node, src.names, sc.addSource(src)

@@ -10,7 +10,9 @@ import (
 
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -40,6 +42,16 @@ var specialFunctions = []string{
 // NeedsQualifier reports whether a built-in function hides a stored one of this name, which is in lower case.
 func NeedsQualifier(name string) bool {
 	return scalar.IsBuiltinName(name) || slices.Contains(specialFunctions, name) || strings.HasPrefix(name, schema.BuiltinPrefix)
+}
+
+// isTableColumn reports whether node names a column of a table in the FROM clause, and not one of a view or derived table.
+func (c *clause) isTableColumn(node ast.ExprNode) (bool, error) {
+	ref, ok := astutil.Unparen(node).(*ast.ColumnNameExpr)
+	if !ok || c.where == "having clause" { // which reads the select list
+		return false, nil
+	}
+	n, err := c.b.findColumn(c.scope, ref.Name, c.where, account.Select)
+	return n != nil && n.guard != nil && n.guard.Table.View == nil, err
 }
 
 func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
@@ -105,6 +117,13 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 		if utc := c.b.SecondPassInUTC(args[0]); utc != nil {
 			args[0], args[1] = utc, c.b.TextConst("+00:00")
 			return c.b.Function(name, args)
+		}
+	}
+	if name == ast.FindInSet && len(args) == 2 && args[1].Type.Tp == column.TypeSet && c.b.InMySQLMode() {
+		if direct, err := c.isTableColumn(n.Args[1]); err != nil {
+			return nil, err
+		} else if direct {
+			return c.b.MemberNumber(args[0], args[1])
 		}
 	}
 	e, err := c.b.Function(name, args)
@@ -262,6 +281,9 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 	} else if to <= scalar.EvalDecimal && (to != scalar.EvalInt || e.IsCol()) { // in MySQL, AS SIGNED reads the text of an IF
 		e = e.Numeric()
 	}
+	if e, err = c.b.castOperand(e, ft); err != nil {
+		return nil, err
+	}
 	switch scalar.EvalOf(ft) {
 	case scalar.EvalDecimal:
 		if ft.Flen < 0 {
@@ -274,9 +296,6 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 			return nil, &sqlerr.Error{Code: mysql.ErrTooBigPrecision, Message: "Too-big precision specified for 'CAST'. Maximum is 65."}
 		}
 	case scalar.EvalTime, scalar.EvalDuration:
-		if scalar.EvalOf(ft) == scalar.EvalDuration {
-			e = c.b.MarkerAsClock(e)
-		}
 		ft.Decimal = max(ft.Decimal, 0)
 		if ft.Decimal > scalar.MaxFsp {
 			return nil, sqlerr.New(mysql.ErrTooBigPrecision, ft.Decimal, "CAST", scalar.MaxFsp)
@@ -329,6 +348,17 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 		return nil, err
 	}
 	return collation.Apply(e), nil
+}
+
+// castOperand returns the form of a parameter or variable that a cast to ft reads.
+func (b *builder) castOperand(e *scalar.Expr, ft *tipb.FieldType) (*scalar.Expr, error) {
+	switch scalar.EvalOf(ft) {
+	case scalar.EvalString:
+		return b.WithDeclaredDigits(e)
+	case scalar.EvalDuration:
+		return b.MarkerAsClock(e), nil
+	}
+	return e, nil
 }
 
 func (c *clause) castToYear(e *scalar.Expr, ft *tipb.FieldType) (*scalar.Expr, error) {

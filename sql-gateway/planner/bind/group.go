@@ -278,7 +278,11 @@ func (c *clause) ownAggregate(n aggregateCall) (*scalar.Expr, error) {
 	if err := c.b.applyFilter(f, n.filter, inner.buildAll); err != nil {
 		return nil, err
 	}
-	return c.group.add(f)
+	e, err := c.group.add(f)
+	if err != nil {
+		return nil, err
+	}
+	return c.b.ScaledLike(e, f.Args[0]), nil
 }
 
 // belowAggregation returns the clause in which the arguments of c's aggregate functions are built.

@@ -15,6 +15,12 @@ import (
 // between is two comparisons, of texts in one collation for all three.
 func (c *clause) between(n *ast.BetweenExpr) (*scalar.Expr, error) {
 	operands, err := c.buildPeers([]ast.ExprNode{n.Expr, n.Left, n.Right}, 0, peers{bounds: true})
+	if err == nil {
+		err = c.b.convertJSONBounds(operands)
+	}
+	if err == nil {
+		operands[0], err = c.b.TimeBesideText(operands[0], operands[1:]...)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -26,6 +32,26 @@ func (c *clause) between(n *ast.BetweenExpr) (*scalar.Expr, error) {
 	return c.b.EvaluateOnce(operands[:1], func(once []*scalar.Expr) (*scalar.Expr, error) {
 		return c.b.Between(once[0], operands[1], operands[2], n.Not)
 	})
+}
+
+// convertJSONBounds converts JSON among the operands of BETWEEN, in MySQL mode: to a number beside one, and otherwise to text.
+func (b *builder) convertJSONBounds(operands []*scalar.Expr) (err error) {
+	isNumber := func(e *scalar.Expr) bool { return e.Type.Tp != column.TypeNull && scalar.IsNumeric(e.Type) }
+	for i, e := range operands {
+		if scalar.EvalOf(e.Type) != scalar.EvalJSON || !b.InMySQLMode() {
+			continue
+		}
+		if slices.ContainsFunc(operands, isNumber) {
+			operands[i], err = b.As(e, scalar.EvalReal)
+		} else {
+			b.warn(mysql.ErrNotSupportedYet, "BETWEEN compares JSON as text; use >= and <= to compare JSON values")
+			operands[i], err = b.AsText(e)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
@@ -62,7 +88,11 @@ func (c *clause) inList(n *ast.PatternInExpr) (*scalar.Expr, error) {
 		if err != nil {
 			return nil, err
 		}
-		return c.b.InList(once[0], list)
+		subject, err := c.b.TimeBesideText(once[0], list...)
+		if err != nil {
+			return nil, err
+		}
+		return c.b.InList(subject, list)
 	})
 }
 

@@ -29,6 +29,8 @@ type name struct {
 	merged bool
 	// hidden columns are not in stars. The row id is found by its name, others are not.
 	hidden bool
+	// buffered is rel.isBuffered of the derived table or view that has the column.
+	buffered bool
 	// invisible columns are found by their names alone.
 	invisible bool
 	// guard is the table or view whose column the name resolves to, and nil for other columns. guardedAs is the column's name there,

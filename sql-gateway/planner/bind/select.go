@@ -323,7 +323,7 @@ func (q *selectBuilder) finish() (*rel, error) {
 	if strict != nil {
 		return strict.over(q, node), nil
 	}
-	r := &rel{node: node, cols: cols, fields: make([]logical.Field, q.list.shown)}
+	r := &rel{selected: q, node: node, cols: cols, fields: make([]logical.Field, q.list.shown)}
 	r.stored = q.s.Distinct || q.s.Limit != nil || q.group != nil || q.hasWindows()
 	if q.inheritsLock() {
 		r.block = q

@@ -36,15 +36,12 @@ func (c *clause) userVariable(n *ast.VariableExpr) (*scalar.Expr, error) {
 		return c.b.ReadVar(name, c.b.varType(name))
 	}
 	e := c.b.FromSession(func(b *scalar.Builder, vars scalar.Vars) *scalar.Expr { return b.UserVariable(vars.UserVar(name)) })
-	e, err := c.b.anyValue(e, column.UnspecifiedLength)
+	e, err := c.b.anyValue(c.b.WithLength(e, scalar.UserVariableLength), column.UnspecifiedLength)
 	if err != nil {
 		return nil, err
 	}
 	return scalar.WithOpenScale(scalar.AsVariable(e)), nil
 }
-
-// parameterLength is the length that MySQL declares for a text parameter.
-const parameterLength = 16383
 
 // anyValue gives a user variable or a parameter a type that holds other values too, if a column is declared by it. length is the
 // least one of a string.
@@ -76,7 +73,7 @@ func (c *clause) buildItem(node ast.ExprNode) (*scalar.Expr, error) {
 	switch {
 	case !readsUserVariable && !c.b.ctx.isUntyped(node):
 	case e.Type.Tp == column.TypeNull:
-		return c.b.CastTo(e, scalar.StringType(column.UnspecifiedLength, c.b.ConnType))
+		return c.b.CastTo(e, scalar.StringType(scalar.ParameterLength, c.b.ConnType))
 	case e.Type.Tp == column.TypeDatetime:
 		return c.b.Cast(e, scalar.TimeType(column.TypeDatetime, scalar.MaxFsp))
 	case e.Type.Tp == column.TypeDuration:
@@ -84,10 +81,6 @@ func (c *clause) buildItem(node ast.ExprNode) (*scalar.Expr, error) {
 	}
 	return e, nil
 }
-
-// CurrentCollation is the name under which a session reports @@collation_connection. Under the variable's own name, it
-// reports the collation of the statement, which may have been prepared with another.
-const CurrentCollation = "current collation_connection"
 
 func (c *clause) variable(n *ast.VariableExpr) (*scalar.Expr, error) {
 	if !n.IsSystem {
@@ -98,10 +91,8 @@ func (c *clause) variable(n *ast.VariableExpr) (*scalar.Expr, error) {
 	if !ok {
 		return nil, sqlerr.New(mysql.ErrUnknownSystemVariable, n.Name)
 	}
-	if name == "collation_connection" && !n.IsGlobal {
-		if current, ok := c.b.ctx.Vars.SysVar(CurrentCollation, false); ok {
-			text = current
-		}
+	if name == "collation_connection" && !n.IsGlobal && c.b.ctx.CurrentCollation != "" {
+		text = c.b.ctx.CurrentCollation
 	}
 	if name == "character_set_results" && text == "" {
 		return scalar.NullConst(), nil

@@ -141,7 +141,7 @@ func (c *clause) windowFunc(name string, over *ast.WindowSpec, call func(*clause
 	if err != nil {
 		return nil, err
 	}
-	return c.b.NumberFromName(e)
+	return c.b.NumberFromName(c.b.ScaledLike(e, f.Args...))
 }
 
 // windowCall builds a function that the parser knows as a window function.

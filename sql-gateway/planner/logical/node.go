@@ -538,6 +538,9 @@ type Field struct {
 	Guard *privilege.Guard
 	// InComputingView is set if Guard is that of a view that also has computed columns.
 	InComputingView bool
+	// WireType and FullScale are the fields of wire.Column. They are set only in the result of a statement.
+	WireType  byte
+	FullScale bool
 	// Yields is scalar.Column.Yields.
 	Yields bool
 }

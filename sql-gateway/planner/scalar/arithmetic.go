@@ -205,7 +205,10 @@ func (b *Builder) divide(l, r *Expr) (*Expr, error) {
 	ft := DecimalType(pa+sb+inc, sa+inc)
 	if open {
 		e, err := b.fullQuotient(ft, b.ExactQuotient(l), b.ExactQuotient(r))
-		return openScaleIf(true, e), err
+		if err != nil {
+			return nil, err
+		}
+		return b.ScaledLike(openScaleIf(true, e), l), nil
 	}
 	return b.Call(tipb.ScalarFuncSig_DivideDecimal, "div", ft, l, r)
 }
@@ -266,6 +269,7 @@ var bytewise = map[tipb.ScalarFuncSig]tipb.ScalarFuncSig{
 func IsBytes(e *Expr) bool { return IsBinaryString(e.Type) && !e.Hex && e.Type.Tp != column.TypeNull }
 
 func (b *Builder) bitwise(sig tipb.ScalarFuncSig, name string, l, r *Expr) (*Expr, error) {
+	l, r = withOwnLength(l), withOwnLength(r)
 	shift := sig == tipb.ScalarFuncSig_LeftShift || sig == tipb.ScalarFuncSig_RightShift
 	switch {
 	case shift:

@@ -88,7 +88,10 @@ func (b *Builder) AsText(e *Expr) (*Expr, error) {
 		}
 		return AsVariable(text), nil
 	}
-	text, err := b.As(e, EvalString)
+	text, err := b.WithDeclaredDigits(e)
+	if err == nil {
+		text, err = b.As(text, EvalString)
+	}
 	if err != nil || text == e || IsBinaryString(text.Type) {
 		return text, err
 	}

@@ -220,13 +220,30 @@ func (b *Builder) Compare(op CmpOp, l, r *Expr) (*Expr, error) {
 }
 
 // BesideColumn converts the other operand of a comparison operator. In MySQL mode, a literal date beside a TIME column is its time
-// of day. Beside any other date, such as NOW(), the TIME is one of the current day.
+// of day. Beside any other date, such as NOW(), the TIME is one of the current day. See also TimeBesideText.
 func (b *Builder) BesideColumn(col, e *Expr) (*Expr, error) {
 	if col.IsCol() && EvalOf(col.Type) == EvalDuration && e.IsConst() && EvalOf(e.Type) == EvalTime && !e.hasVariable() &&
 		b.InMySQLMode() {
 		return b.As(e, EvalDuration)
 	}
-	return e, nil
+	return b.TimeBesideText(e, col)
+}
+
+// TimeBesideText converts a TIME that is compared only with texts to text, in MySQL mode. A column beside a constant that spells a
+// time remains a TIME.
+func (b *Builder) TimeBesideText(e *Expr, others ...*Expr) (*Expr, error) {
+	keepsTime := func(o *Expr) bool {
+		return EvalOf(o.Type) != EvalString || o.Type.Tp == column.TypeNull || e.IsCol() && o.IsConst() && o.Is(spellsDuration)
+	}
+	if EvalOf(e.Type) != EvalDuration || !b.InMySQLMode() || slices.ContainsFunc(others, keepsTime) {
+		return e, nil
+	}
+	return b.AsText(e)
+}
+
+func spellsDuration(d datum.Datum) bool {
+	_, err := value.ParseDuration(d.Bytes(), MaxFsp)
+	return err == nil || d.IsNull()
 }
 
 // Between makes e BETWEEN lo AND hi. All three are compared alike: texts as numbers where one of them is a number, and as times where one is.

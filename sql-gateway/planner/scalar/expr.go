@@ -39,11 +39,13 @@ type Column struct {
 	InUTC bool
 	// Instant is the UTC column from which a projection computes this TIMESTAMP, or nil.
 	Instant *Column
+	// fullScale is Expr.fullScale of the expression that the column carries.
+	fullScale bool
 }
 
-// InheritCoercion gives c the coercibility of e.
+// InheritCoercion gives c the coercibility of e, and the digits with which it is printed.
 func (c *Column) InheritCoercion(e *Expr) {
-	c.Coercion, c.Yields = e.Coercion, e.Yields
+	c.Coercion, c.Yields, c.fullScale = e.Coercion, e.Yields, e.fullScale
 	c.Explicit = e.Coercion == 0 && EvalOf(e.Type) == EvalString
 	if e.Coercion > 2 && EvalOf(e.Type) == EvalString {
 		c.Sources = []*Expr{e}
@@ -56,6 +58,7 @@ func (c *Column) MergeCoercions(list ...*Expr) {
 	for _, e := range list {
 		c.Coercion, c.Yields = min(c.Coercion, e.Coercion), c.Yields && (e.Yields || e.Coercion > 2)
 	}
+	c.fullScale = slices.ContainsFunc(list, (*Expr).HasFullScale)
 	c.Explicit, c.Sources = c.Coercion == 0 && EvalOf(c.Type) == EvalString, list
 }
 
@@ -102,11 +105,16 @@ type Expr struct {
 	Yields bool
 	// openScale: MySQL declares 30 fraction digits for the number, so a quotient of it shows all computed digits. See WithOpenScale.
 	openScale bool
+	// fullScale: the number is also printed with them. It implies openScale, and is set only in MySQL mode. See ScaledLike.
+	fullScale bool
+	// storedResult is the result of IsStoredResult.
+	storedResult bool
 }
 
 // Ref refers to a column.
 func Ref(c *Column) *Expr {
 	e := &Expr{Kind: KindColumn, Type: c.Type, Col: c, Coercion: max(c.Coercion, 2), Yields: c.Yields}
+	e.openScale, e.fullScale = c.fullScale, c.fullScale
 	if c.Explicit {
 		e.Coercion = 0
 	}

@@ -130,7 +130,7 @@ func round(b *Builder, name string, a []*Expr) (*Expr, error) {
 	case EvalReal:
 		return b.Call(tipb.ScalarFuncSig_RoundWithFracReal, name, RealType(), e, a[1])
 	case EvalDecimal:
-		return b.Call(tipb.ScalarFuncSig_RoundWithFracDec, name, b.roundedShape(e, a[1], 1), e, a[1])
+		return b.roundDecimal(tipb.ScalarFuncSig_RoundWithFracDec, name, e, a[1], 1)
 	}
 	return b.Call(tipb.ScalarFuncSig_RoundWithFracInt, name, sameInt(e.Type), e, a[1])
 }
@@ -144,7 +144,7 @@ func truncate(b *Builder, name string, a []*Expr) (*Expr, error) {
 	case et == EvalReal:
 		return b.Call(tipb.ScalarFuncSig_TruncateReal, name, RealType(), e, a[1])
 	case et == EvalDecimal:
-		return b.Call(tipb.ScalarFuncSig_TruncateDecimal, name, b.roundedShape(e, a[1], 0), e, a[1])
+		return b.roundDecimal(tipb.ScalarFuncSig_TruncateDecimal, name, e, a[1], 0)
 	case IsUnsigned(e.Type):
 		return b.Call(tipb.ScalarFuncSig_TruncateUint, name, UintType(), e, a[1])
 	}
@@ -167,10 +167,25 @@ func shownReal(digits int) *tipb.FieldType {
 	return ft
 }
 
+// roundDecimal builds ROUND or TRUNCATE of a decimal. One with an open scale has as many digits as are asked for.
+func (b *Builder) roundDecimal(sig tipb.ScalarFuncSig, name string, e, digits *Expr, carry int) (_ *Expr, err error) {
+	isLiteral := digits.IsConst() && !digits.IsNull() && !digits.hasVariable()
+	if isLiteral && e.openScale && b.InMySQLMode() {
+		if e, err = b.CastTo(e, withDigits(e.Type, int(digits.Value().Int64()))); err != nil {
+			return nil, err
+		}
+	}
+	out, err := b.Call(sig, name, b.roundedShape(e, digits, carry), e, digits)
+	if err != nil || isLiteral {
+		return out, err
+	}
+	return b.ScaledLike(out, e), nil
+}
+
 // roundedShape is the type of the decimal e rounded to digits. Rounding adds no fraction digits to those that e is computed with.
 func (b *Builder) roundedShape(e, digits *Expr, carry int) *tipb.FieldType {
 	p, s := DecimalShape(e.Type)
-	if !digits.IsConst() || digits.IsNull() {
+	if !digits.IsConst() || digits.IsNull() || digits.hasVariable() && b.InMySQLMode() {
 		return DecimalType(p+carry, s)
 	}
 	to := int(min(max(digits.Value().Int64(), 0), int64(column.Scale(b.ExactQuotient(e).Type))))

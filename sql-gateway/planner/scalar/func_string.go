@@ -6,6 +6,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -89,6 +90,23 @@ func searched(sig tipb.ScalarFuncSig) makeFn {
 		}
 		return b.Call(sig, name, ft, a...)
 	}
+}
+
+// MemberNumber builds FIND_IN_SET for a SET column, which MySQL answers with the position in the column's definition.
+func (b *Builder) MemberNumber(member, set *Expr) (*Expr, error) {
+	names := strings.Join(set.Type.Elems, ",")
+	all := WithCoercion(Const(datum.NewString(names), StringType(len(names), set.Type)), set.Coercion)
+	return b.EvaluateOnce([]*Expr{member}, func(once []*Expr) (*Expr, error) {
+		found, err := b.Function("find_in_set", []*Expr{once[0], set})
+		if err != nil {
+			return nil, err
+		}
+		number, err := b.Function("find_in_set", []*Expr{once[0], all})
+		if err != nil {
+			return nil, err
+		}
+		return b.Function("if", []*Expr{found, number, found})
+	})
 }
 
 // positionType is searchType for a search of needle in haystack. The haystack's collation applies, unless the needle is binary or

@@ -234,20 +234,23 @@ var timeDiffSigs = map[[2]EvalType]tipb.ScalarFuncSig{
 
 // timeDiff subtracts times of one kind; the difference of a DATETIME and a TIME is NULL. Other values are read as text.
 func timeDiff(b *Builder, name string, a []*Expr) (*Expr, error) {
-	fsp := 0
-	for i, e := range a {
-		fsp = max(fsp, b.FspFor(e))
-		if isTemporal(e.Type) {
-			continue
-		}
-		var err error
-		if a[i], err = b.timeText(e); err != nil {
-			return nil, err
-		}
-	}
 	alike, err := b.sameDateKind(a)
 	if err != nil {
 		return nil, err
+	}
+	fsp := 0
+	for i, e := range a {
+		fsp = max(fsp, b.FspFor(e))
+		switch {
+		case isTemporal(e.Type):
+		case IsNumeric(e.Type) && e.Type.Tp != column.TypeYear && EvalOf(a[1-i].Type) == EvalTime && b.InMySQLMode():
+			a[i], err = b.subtractedDate(e)
+		default:
+			a[i], err = b.timeText(e)
+		}
+		if err != nil {
+			return nil, err
+		}
 	}
 	classes := [2]EvalType{EvalOf(a[0].Type), EvalOf(a[1].Type)}
 	for i := range a { // a text may be of either kind, so a DATETIME beside it becomes text too
@@ -267,7 +270,29 @@ func timeDiff(b *Builder, name string, a []*Expr) (*Expr, error) {
 	return b.CaseOf([]*Expr{alike, diff})
 }
 
-// sameDateKind returns the condition that both or neither of two dates, which may be texts, have a time of day. MySQL 8.4
+// subtractedDate converts a number that TIMEDIFF has beside a date. Zero is the earliest DATETIME, whatever sql_mode says.
+func (b *Builder) subtractedDate(e *Expr) (*Expr, error) {
+	return b.EvaluateOnce([]*Expr{e}, func(once []*Expr) (*Expr, error) {
+		date, err := b.As(once[0], EvalTime)
+		if err != nil {
+			return nil, err
+		}
+		whole, err := b.Function("floor", once)
+		if err != nil {
+			return nil, err
+		}
+		isZero, err := b.Compare(CmpEQ, whole, IntConst(0))
+		if err != nil {
+			return nil, err
+		}
+		return b.CaseOf([]*Expr{isZero, Const(datum.NewTime(value.MakeTime(1, 1, 1, 0, 0, 0, 0)), date.Type), date})
+	})
+}
+
+// textWithClock matches the text of a date that goes on after eight digits, or has a fourth part.
+const textWithClock = `[0-9]{8}[^0-9]*[0-9]|[0-9]T[0-9]|([0-9]+[^0-9]+){3}[0-9]`
+
+// sameDateKind returns the condition that both or neither of two dates, perhaps texts or numbers, have a time of day. MySQL 8.4
 // subtracts no others. It returns nil if there is nothing to check.
 func (b *Builder) sameDateKind(pair []*Expr) (_ *Expr, err error) {
 	isDate := func(e *Expr) bool { return EvalOf(e.Type) == EvalTime || e.IsConst() && IsDatetimeText(e) }
@@ -276,19 +301,19 @@ func (b *Builder) sameDateKind(pair []*Expr) (_ *Expr, err error) {
 	}
 	var hasClock [2]*Expr
 	for i, e := range pair {
-		length := IntConst(datetimeLen)
 		switch {
 		case e.Type.Tp == column.TypeDate:
-			length = IntConst(dateLen)
+			hasClock[i] = IntConst(0)
 		case isTemporal(e.Type):
+			hasClock[i] = IntConst(1)
 		case e.IsVolatile(): // must be evaluated only once
 			return nil, nil
+		case IsNumeric(e.Type):
+			hasClock[i], err = b.Between(e, IntConst(1), IntConst(9999_99_99), true)
 		default:
-			if length, err = b.Function("char_length", []*Expr{e}); err != nil {
-				return nil, err
-			}
+			hasClock[i], err = b.Function("regexp_like", []*Expr{e, b.TextConst(textWithClock)})
 		}
-		if hasClock[i], err = b.Compare(CmpGT, length, IntConst(dateLen)); err != nil {
+		if err != nil {
 			return nil, err
 		}
 	}

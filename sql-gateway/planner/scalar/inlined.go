@@ -26,10 +26,14 @@ func (b *Builder) FunctionBody(e *Expr, positions map[*Column]int, name string, 
 // InlinedCall builds a call of a stored function with the given SQL mode. body comes from FunctionBody, and each
 // argument from Assign. To the optimizer the call is an opaque, deterministic function of its arguments that may fail.
 func (b *Builder) InlinedCall(name string, mode uint64, body *tipb.Expr, args []*Expr) (*Expr, error) {
-	return b.Fold(&Expr{
+	e, err := b.Fold(&Expr{
 		Kind: KindFunc, Type: body.FieldType, Sig: expr.SigInlinedCall, Name: name, Coercion: resultCoercion(body.FieldType),
 		Args: append([]*Expr{b.TextConst(name), IntConst(int64(mode))}, args...), body: body,
 	})
+	if err == nil {
+		e.storedResult = true
+	}
+	return e, err
 }
 
 // Pinned returns a call that the optimizer neither moves nor pushes down.

@@ -39,6 +39,9 @@ func (b *Builder) Call(sig tipb.ScalarFuncSig, name string, ft *tipb.FieldType, 
 	if EvalOf(ft) == EvalString {
 		b.inheritCoercion(e, args)
 	}
+	if EvalOf(ft) == EvalDecimal && fullPrecisionResult[sig] {
+		e = b.ScaledLike(e, args...)
+	}
 	out, err := b.Fold(e)
 	if err != nil || !out.IsConst() || out.IsNull() {
 		return out, err
@@ -111,6 +114,7 @@ func (b *Builder) Fold(e *Expr) (*Expr, error) {
 		val = val.Clone()
 	}
 	out := Const(val, e.Type)
+	out.openScale, out.fullScale = e.openScale, e.fullScale
 	if !out.val.IsNull() {
 		out.Coercion, out.Yields = e.Coercion, e.Yields
 	}
@@ -177,6 +181,9 @@ func (b *Builder) CastTo(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 		ft = Nullable(ft)
 	}
 	out, err := b.Cast(e, ft)
+	if err == nil && to == EvalDecimal && e.openScale && b.InMySQLMode() {
+		out.openScale, out.fullScale = true, e.fullScale
+	}
 	if err == nil && to == EvalString && from == EvalString && out != e {
 		c := *out
 		c.Coercion = e.Coercion
@@ -215,6 +222,9 @@ func (b *Builder) Cast(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 		if e, err = b.Compare(CmpNE, e, WithNotNull(IntConst(0))); err != nil {
 			return nil, err
 		}
+	}
+	if to == EvalJSON {
+		e = b.withOpaqueType(e)
 	}
 	return b.Call(castSigs[from][to], "cast", ft, e)
 }

@@ -2,7 +2,6 @@ package scalar
 
 import (
 	"bytes"
-	"regexp"
 	"unicode"
 	"unicode/utf8"
 
@@ -87,7 +86,7 @@ func markerAsBytes(e *Expr) *Expr {
 // BitOperand is the operand of a bit operation that has no other to take its type from. MySQL reads a string parameter as bytes
 // there, and TiDB as a number.
 func (b *Builder) BitOperand(e *Expr) *Expr {
-	if e.isStringMarker() && b.InMySQLMode() {
+	if e = withOwnLength(e); e.isStringMarker() && b.InMySQLMode() {
 		return markerAsBytes(e)
 	}
 	return e
@@ -106,18 +105,15 @@ func (b *Builder) MarkerAsDate(e *Expr) *Expr {
 	return e
 }
 
-// MarkerAsClock is MarkerAsDate for a function that returns parts of the time of day. In MySQL mode, it also takes a number of
-// eight digits for a date, which is too long for a TIME.
+// MarkerAsClock is MarkerAsDate for a function that returns parts of the time of day. In MySQL mode, a number too is a date if
+// it spells one.
 func (b *Builder) MarkerAsClock(e *Expr) *Expr {
-	if !e.isClientMarker() || e.IsNull() || !IsNumeric(e.Type) || !b.InMySQLMode() ||
-		!e.Is(func(d datum.Datum) bool { return eightDigits.Match(d.AppendText(nil, e.Type)) }) {
+	if !e.isClientMarker() || e.IsNull() || !IsNumeric(e.Type) || !b.InMySQLMode() {
 		return b.MarkerAsDate(e)
 	}
-	if date, err := b.CastTo(e, dateOnly()); err == nil && date.IsConst() {
+	if date, err := b.As(e, EvalTime); err == nil && date.IsConst() && !date.IsNull() {
 		return date
 	}
 	e.fixParameters() // another number may be a date
 	return e
 }
-
-var eightDigits = regexp.MustCompile(`^\d{8}$`)

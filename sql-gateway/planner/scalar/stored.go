@@ -31,10 +31,13 @@ func (b *Builder) StoredCall(name, definer string, returns *tipb.FieldType, args
 	args = append([]*Expr{b.TextConst(name)}, args...)
 	e, err := b.volatileCall(tipb.ScalarFuncSig_GetParamString, "stored function", Nullable(returns), args...)
 	if err == nil {
-		e.Coercion = resultCoercion(returns)
+		e.Coercion, e.storedResult = resultCoercion(returns), true
 	}
 	return e, err
 }
+
+// IsStoredResult reports whether e is a call of a stored function, or the constant to which one has been folded.
+func (e *Expr) IsStoredResult() bool { return e.storedResult }
 
 // CallsStoredFunction reports whether the expression calls a stored function, which may read the rows that the statement has
 // written so far.

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"encoding/binary"
 	"strings"
 
@@ -16,6 +17,10 @@ import (
 type Column struct {
 	DB, Table, OrigTable, Name, OrigName string
 	Type                                 *tipb.FieldType
+	// WireType, unless it is 0, replaces the type code of a string or NULL by that of another string type.
+	WireType byte
+	// FullScale pads a decimal to 30 fraction digits.
+	FullScale bool
 	// Default is the default value as text, which COM_FIELD_LIST alone sends; nil: there is none.
 	Default []byte
 }
@@ -88,10 +93,13 @@ func (c *Column) append(b []byte, text textForm) []byte {
 	b = appendLenencString(b, text.name(c.Name))
 	b = appendLenencString(b, text.name(c.OrigName))
 	ft := c.Type
+	if c.FullScale {
+		ft = &tipb.FieldType{Tp: ft.Tp, Flag: ft.Flag, Flen: column.MaxPrecision, Decimal: column.MaxScale}
+	}
 	b = append(b, 0x0c)
 	b = binary.LittleEndian.AppendUint16(b, text.collationOf(ft))
 	b = binary.LittleEndian.AppendUint32(b, text.displayLength(ft))
-	b = append(b, typeOnWire(ft))
+	b = append(b, cmp.Or(c.WireType, typeOnWire(ft)))
 	b = binary.LittleEndian.AppendUint16(b, c.flags())
 	return append(b, decimals(ft), 0, 0)
 }
@@ -206,6 +214,9 @@ func (c *Column) flags() uint16 {
 		flags |= uint16(mysql.SetFlag)
 	case column.TypeTinyBlob, column.TypeBlob, column.TypeMedBlob, column.TypeLongBlob, column.TypeMySQLVector, column.TypeGeometry:
 		flags |= uint16(mysql.BlobFlag)
+	}
+	if c.WireType != 0 && c.WireType != mysql.TypeBlob {
+		flags &^= uint16(mysql.BlobFlag)
 	}
 	if !isText(ft) {
 		flags |= uint16(mysql.BinaryFlag)

@@ -39,6 +39,7 @@ func newRowEncoder(cols []Column, binary bool, text textForm) rowEncoder {
 		ft := cols[i].Type
 		r.types[i] = ft
 		r.cols[i].init(ft)
+		r.cols[i].fullScale = cols[i].FullScale
 		if r.cols[i].set = text.setOf(ft); r.cols[i].set != nil && isText(ft) {
 			r.cols[i].held, r.cols[i].form = r.cols[i].form, formConverted
 		}
@@ -52,7 +53,7 @@ func (r *rowEncoder) suits(cols []Column, binary bool, text textForm) bool {
 		return false
 	}
 	for i := range cols {
-		if cols[i].Type != r.types[i] {
+		if cols[i].Type != r.types[i] || cols[i].FullScale != r.cols[i].fullScale {
 			return false
 		}
 	}
@@ -99,6 +100,8 @@ type columnEncoder struct {
 	nulls []byte
 	ft    *tipb.FieldType
 	set   *charset.Charset // of formConverted
+
+	fullScale bool // see Column
 
 	i64  []int64
 	u64  []uint64
@@ -278,6 +281,12 @@ func (r *rowEncoder) appendText(dst []byte, c *columnEncoder, row int) []byte {
 		dst = appendBit(dst, c.u64[row], c.width)
 	case formVectorText:
 		dst = c.appendVectorText(dst, row)
+	}
+	if c.fullScale {
+		if c.scale == 0 {
+			dst = append(dst, '.')
+		}
+		dst = append(dst, zeros[:column.MaxScale-c.scale]...)
 	}
 	return sealText(dst, at)
 }
