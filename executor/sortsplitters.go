@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/internal/simd"
@@ -25,10 +26,15 @@ type splitters struct {
 	heads     [sortRangesMax]uint64 // words[0], padded with the greatest word
 	// ties has, for each key and splitter, the splitters that equal it in all keys up to that one.
 	ties [][]column.Run
+	// common is a long prefix of the collation keys of all first keys, or nil. With it, words[0] comes from putSuffixes.
+	common []byte
 }
 
 // samplesPerRange is the number of sampled rows for each range. The sizes of ranges then vary by about a quarter.
 const samplesPerRange = 16
+
+// commonPrefixMin is the length of a common prefix that leaves too little of a word to tell the splitters apart.
+const commonPrefixMin = 5
 
 func (s *splitters) ranges() int { return len(s.positions) + 1 }
 
@@ -93,6 +99,12 @@ func (s *splitters) index() {
 		}
 		s.words, s.exact, s.ties = append(s.words, words), append(s.exact, exact), append(s.ties, ties)
 	}
+	if a, ok := s.keys[0].(*array.Binary); ok && s.specs[0].coll != nil {
+		if common := s.specs[0].commonPrefix(a); len(common) >= commonPrefixMin {
+			s.common, s.words[0], s.exact[0] = common, make([]uint64, n), false
+			s.specs[0].putSuffixes(s.words[0], a, common)
+		}
+	}
 	for i := copy(s.heads[:], s.words[0]); i < len(s.heads); i++ {
 		s.heads[i] = math.MaxUint64
 	}
@@ -102,7 +114,12 @@ func (s *splitters) index() {
 func (s *splitters) assign(c *sortChunk, places []int, w *rangeWorker) {
 	w.words = slices.Grow(w.words[:0], c.len())[:c.len()]
 	clear(w.words)
-	exact := s.specs[0].putPrefixes(w.words, c.arrays[places[0]], allWords)
+	exact := false
+	if first := c.arrays[places[0]]; s.common != nil {
+		s.specs[0].putSuffixes(w.words, first.(*array.Binary), s.common)
+	} else {
+		exact = s.specs[0].putPrefixes(w.words, first, allWords)
+	}
 	c.ranges = make([]uint16, c.len())
 	for from := 0; from < len(c.ranges); from += column.BatchSize {
 		s.countLess(c.ranges[from:min(from+column.BatchSize, len(c.ranges))], w.words[from:])

@@ -1,7 +1,9 @@
 package executor
 
 import (
+	"bytes"
 	"encoding/binary"
+	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -90,6 +92,44 @@ func (s *sorter) orderStrings(rows []int32, spec *sortSpec, a *array.Binary) (eq
 	return equal
 }
 
+// commonPrefix returns the longest common prefix of the collation keys of the strings that are not NULL.
+func (s *sortSpec) commonPrefix(a *array.Binary) (common []byte) {
+	var k collationKeys
+	rows, _ := s.partitionNulls(rowNumbers(a.Len()), column.NullBits(a))
+	k.build(rows, s, a)
+	for i := range rows {
+		if i == 0 {
+			common = k.key(i)
+		}
+		key, n := k.key(i), 0
+		for n < min(len(key), len(common)) && key[n] == common[n] {
+			n++
+		}
+		common = common[:n]
+	}
+	return bytes.Clone(common)
+}
+
+// putSuffixes is an inexact putPrefixes for strings whose collation keys mostly begin with common (prefix truncation). The other
+// rows get the least or the greatest word, so a smaller word still implies an earlier row.
+func (s *sortSpec) putSuffixes(words []uint64, a *array.Binary, common []byte) {
+	var k collationKeys
+	for rows := range slices.Chunk(rowNumbers(a.Len()), column.BatchSize) {
+		k.build(rows, s, a)
+		for i, row := range rows {
+			key := k.key(i)
+			switch order := bytes.Compare(key[:min(len(key), len(common))], common); {
+			case order < 0 || a.IsNull(int(row)):
+				words[row] = k.flip
+			case order > 0:
+				words[row] = math.MaxUint64 ^ k.flip
+			default:
+				words[row] = k.chunk(int32(i), len(common))
+			}
+		}
+	}
+}
+
 // collationKeys holds the concatenated collation keys of a list of strings.
 type collationKeys struct {
 	data []byte // padded with 8 bytes, so that chunk can always read 64 bits
@@ -97,6 +137,8 @@ type collationKeys struct {
 	flip uint64 // XOR mask: all ones if the order descends
 	text []byte // scratch for translate
 }
+
+func (k *collationKeys) key(i int) []byte { return k.data[k.ends[i]:k.ends[i+1]] }
 
 func (k *collationKeys) build(rows []int32, spec *sortSpec, a *array.Binary) {
 	size, offsets := 8, a.ValueOffsets()

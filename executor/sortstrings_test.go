@@ -59,3 +59,43 @@ func TestRadixSortIsStable(t *testing.T) {
 		require.True(rt, slices.Equal(want, items))
 	})
 }
+
+// A few rows lie before and after the prefix that all splitters share.
+func TestSortByRangesWithCommonPrefix(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		ft := rapid.SampledFrom([]*tipb.FieldType{varchar, folded, {Tp: column.TypeVarchar, Collate: -255}}).Draw(rt, "type")
+		specs, err := newSortSpecs([]*tipb.ByItem{{Desc: rapid.Bool().Draw(rt, "descending")}}, types(ft))
+		require.NoError(rt, err)
+		rng := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
+		texts := func(rows int, prefixes ...string) *column.Builder {
+			b := column.NewBuilder(ft, rows)
+			for range rows - 1 {
+				text := prefixes[rng.IntN(len(prefixes))]
+				for range rng.IntN(4) {
+					text += []string{"a", "Ä", "ß", "\x00", " ", "zzzzzzzz"}[rng.IntN(6)]
+				}
+				b.AppendBytes([]byte(text))
+			}
+			b.AppendNull()
+			return b
+		}
+		sample, order := []arrow.Array{texts(15, "каталог/").Array()}, rowNumbers(15)
+		require.NoError(rt, sortRows(t.Context(), nil, order, specs, sample))
+		s := &splitters{specs: specs, keys: gatherAll(nil, sample, order), positions: make([]int, 15)}
+		s.index()
+		require.NotNil(rt, s.common)
+		rows := texts(100, "каталог/", "КАТАЛОГ/", "кат", "я", "")
+		c := &sortChunk{arrays: []arrow.Array{rows.Array()}}
+		c.cols = []*column.Builder{rows}
+		s.assign(c, []int{0}, new(rangeWorker))
+		compare := specs[0].comparerOf(c.arrays[0], s.keys[0])
+		require.Len(rt, c.ranges, 100)
+		for row, got := range c.ranges {
+			want := 0
+			for want < 15 && compare(row, want) >= 1-min(row, 1) { // an equal splitter has position 0
+				want++
+			}
+			require.EqualValues(rt, want, got, "row %d", row)
+		}
+	})
+}
