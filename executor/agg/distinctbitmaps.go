@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 // distinctBitmaps implements direct indexing for a Distinct whose groups share their values, as the days of a year share their
@@ -62,6 +63,7 @@ func (b *distinctBitmaps) add(groups []uint32, args []arrow.Array, spareWords in
 	if b.values.Len() > BitmapValuesMax {
 		return fresh[:0], 0
 	}
+	simd.Prefetch(b.groups, groups)
 	fresh = resize(fresh, len(groups))
 	n, numbers := 0, b.numbers[:len(groups)]
 	for ; added < len(groups); added++ {
