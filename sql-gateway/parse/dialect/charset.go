@@ -31,3 +31,10 @@ func init() {
 		}
 	}
 }
+
+// fileCharset spells out CHARSET in LOAD DATA. A table or column may have that name too.
+func (r *rewriter) fileCharset(i int) {
+	if i > 5 && r.Match(0, "load data") && (r.Match(i-3, "into table") || r.Match(i-5, "into table") && r.Word(i-2) == ".") {
+		r.set(i, i+1, "CHARACTER SET")
+	}
+}

@@ -97,6 +97,7 @@ func init() {
 		clause("set|, persist|persist_only", (*rewriter).persist),
 		clause("followers", (*rewriter).noFollowers),
 		clause("with", (*rewriter).nestedWith),
+		clause("charset", (*rewriter).fileCharset),
 		clause("vector", (*rewriter).vectorIndex),
 		tableClause("default", (*rewriter).defaultExpr),
 		tableClause("default date|time|timestamp", (*rewriter).temporalDefault),

@@ -36,6 +36,8 @@ func TestRewrite(t *testing.T) {
 		{`select a from t where a in (select 1) for update`, ``},
 		{`create table t (a char(3) ascii, ascii text)`, `create table t (a char(3) CHARACTER SET latin1, ascii text)`},
 		{`alter table t change text ascii int`, ``},
+		{`load data infile 'f' into table t charset gbk (charset)`, `load data infile 'f' into table t CHARACTER SET gbk (charset)`},
+		{`load data infile 'f' into table d.charset charset gbk`, `load data infile 'f' into table d.charset CHARACTER SET gbk`},
 		{`alter table t add d date default date'2020-01-02'`, `alter table t add d date default  '2020-01-02'`},
 		{`alter table t add unique if not exists (a)`, `alter table t add unique   (a)`},
 		{`select 'x escape y', a -- like escape b`, ``},
