@@ -43,6 +43,16 @@ const (
 	lineEnds  = "\n\v\f\r\u0085\u2028\u2029"
 )
 
+// In ICU, combining marks and format characters, such as the soft hyphen, belong to the character before them.
+const (
+	extender     = `[\p{Mn}\p{Me}\p{Cf}]`
+	wordBase     = `[\p{L}\p{Nl}\p{Mc}\p{Nd}\p{Pc}` + "\u24b6-\u24e9]"
+	wordBoundary = `(?!` + extender + `)(?(?<=` + wordBase + extender + `*)(?!` + wordBase + `)|(?=` + wordBase + `))`
+)
+
+// wideBoundaries has \b and \B for the backtracking engine.
+var wideBoundaries = map[byte]string{'b': `(?=` + wordBoundary + `)`, 'B': `(?!` + wordBoundary + `)`}
+
 // wideClasses maps the letter of a class escape to its Unicode members, in Go's set syntax.
 var wideClasses = map[byte]string{'w': wideWord, 'd': `\p{Nd}`, 's': wideSpace, 'h': flatSpace, 'v': lineEnds}
 
@@ -139,6 +149,10 @@ func (p *icuPattern) escape(i int) (n int, err error) {
 	switch c := p.text[i+1]; c {
 	case 'b', 'B':
 		p.backtrack, p.leftContext = p.backtrack || p.wide, true // Go's \b is ASCII-only
+		if p.wide {
+			p.out.WriteString(wideBoundaries[c])
+			return 2, nil
+		}
 	case 'A':
 		p.leftContext = true
 	case 'Q':

@@ -11,6 +11,8 @@ import (
 func TestRegexpAcceptsICUSyntax(t *testing.T) {
 	for _, c := range []struct{ pattern, text, want string }{
 		{`^\w$`, "é", "é"}, {`\bt`, "un été", "-"}, {`\bt`, "un thé", "t"},
+		{`.+?\b`, "Text\u00addatei öffnen", "Text\u00addatei"}, {`.+?\b`, "कि ता", "कि"},
+		{`\b.`, " \u0301b", "b"}, {`\Bb`, "a\u00adb", "b"}, {`\b(é)\1\b`, "aéé éé", "éé"}, {`\Bé`, "a é", "-"},
 		{`\w+`, "été-là", "été"}, {`\W`, "été là", " "}, {`\d+`, "a٣٤", "٣٤"},
 		{`[[a-z]&&[^a]]`, "ab", "b"}, {`^[a-z[0-9]]$`, "5", "5"},
 		{`[a-z&&[def]]+`, "abcdefg", "def"}, {`[a-z--[aeiou]]+`, "aebcd", "bcd"},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -125,9 +126,18 @@ func TestFoldingMatchesSortKeys(t *testing.T) {
 
 func TestCaseMappingMatchesLibrary(t *testing.T) {
 	text := []byte("\xffé\x80")
+	// These pairs are from after Unicode 9, and MySQL 8.4 converts none of them.
+	newer := regexp.MustCompile("[\u0282\u10d0-\u10ff\u1c90-\u1cbf\u1d8e\u2c2f\u2c5f\ua794\ua7b8-\ua7f6\U00010570-\U000105bc]")
+	var kept []byte
 	for r := range rune(0x11000) {
-		text = utf8.AppendRune(text, r)
+		if newer.MatchString(string(r)) {
+			kept = utf8.AppendRune(kept, r)
+		} else {
+			text = utf8.AppendRune(text, r)
+		}
 	}
+	require.Equal(t, kept, lowerText(nil, kept))
+	require.Equal(t, kept, upperText(nil, kept))
 	require.Equal(t, bytes.ToLower(text), lowerText(nil, text))
 	require.Equal(t, bytes.ToUpper(text), upperText(nil, text))
 }

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/pingcap/tipb/go-tipb"
+	"golang.org/x/text/unicode/rangetable"
 
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/value"
@@ -203,11 +204,15 @@ func convertWithin(set *charset.Charset, convert func(dst, s []byte) []byte, dst
 
 var lowerText, upperText = caseMapping(unicode.ToLower), caseMapping(unicode.ToUpper)
 
-// caseMapping returns a function that appends s with each character converted.
+// caseMapping returns a function that appends s with each character converted. It omits the pairs that are newer than MySQL's
+// collations, which would not equate them, such as the Georgian letters and their capitals.
 func caseMapping(convert func(rune) rune) func(dst, s []byte) []byte {
+	known := rangetable.Assigned("9.0.0")
 	appendOne := func(dst []byte, r rune) []byte {
 		if !isEastAsian(r) {
-			r = convert(r)
+			if other := convert(r); other != r && unicode.Is(known, r) && unicode.Is(known, other) {
+				r = other
+			}
 		}
 		return utf8.AppendRune(dst, r)
 	}
