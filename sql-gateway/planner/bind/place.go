@@ -226,6 +226,8 @@ type peers struct {
 	chosen  bool // one of the operands is returned, and they are not compared
 	// lossless: a value that the shared type does not hold keeps its own.
 	lossless bool
+	// firstCollates: the collations of the operands are not merged.
+	firstCollates bool
 	// bounds: the operands are those of a BETWEEN, which compares texts beside a date as dates.
 	bounds  bool
 	typed   []*scalar.Expr
@@ -263,6 +265,8 @@ func (p *peers) finish() (err error) {
 		at.ft = p.c.b.TextType(scalar.DisplayLen(ft), p.typed...)
 		if first := p.typed[0].Type; scalar.EvalOf(first) != scalar.EvalString {
 			at.preferred, at.amongStrings = first, true
+		} else if p.firstCollates {
+			at.ft = p.c.b.TextType(scalar.DisplayLen(ft), p.typed[0])
 		}
 		isNumber := func(e *scalar.Expr) bool { return scalar.IsNumeric(e.Type) }
 		if p.bounds && scalar.EvalOf(p.typed[0].Type) == scalar.EvalTime && !slices.ContainsFunc(p.typed, isNumber) {
@@ -355,7 +359,8 @@ func (c *clause) buildArguments(n *ast.FuncCallExpr) ([]*scalar.Expr, error) {
 	}
 	if first, ok := firstPeer(n); ok {
 		name := n.FnName.L
-		return c.buildPeers(n.Args, first, peers{chosen: name == ast.If || name == ast.Ifnull || name == ast.Coalesce})
+		chosen := name == ast.If || name == ast.Ifnull || name == ast.Coalesce
+		return c.buildPeers(n.Args, first, peers{chosen: chosen, firstCollates: name == ast.Field})
 	}
 	for i, arg := range n.Args {
 		if c.b.ctx.isUntyped(arg) {
