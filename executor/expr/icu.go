@@ -47,7 +47,8 @@ const (
 const (
 	extender     = `[\p{Mn}\p{Me}\p{Cf}]`
 	wordBase     = `[\p{L}\p{Nl}\p{Mc}\p{Nd}\p{Pc}` + "\u24b6-\u24e9]"
-	wordBoundary = `(?!` + extender + `)(?(?<=` + wordBase + extender + `*)(?!` + wordBase + `)|(?=` + wordBase + `))`
+	wordEnd      = wordBase + extender + `*`
+	wordBoundary = `(?!` + extender + `)(?:(?=` + wordBase + `)(?<!` + wordEnd + `)|(?!` + wordBase + `)(?<=` + wordEnd + `))`
 )
 
 // wideBoundaries has \b and \B for the backtracking engine.
