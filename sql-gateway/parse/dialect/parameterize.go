@@ -37,8 +37,8 @@ type Lifted struct {
 // equivalent to a literal. It keeps the literals of the select list, which determine column names, and those whose meaning depends
 // on a preceding word, as in DATE '2024-01-01'.
 //
-// Lift returns false if it extracts nothing or does not support the statement, for example one with a UNION, a subquery in WHERE,
-// several rows, comments or variables.
+// Lift returns false if it does not support the statement, for example one with a UNION, several rows, comments or variables. A
+// supported statement may have no literals to extract.
 func (out *Lifted) Lift(text string, mode mysql.SQLMode) bool {
 	out.Form, out.Literals = out.Form[:0], out.Literals[:0]
 	if len(text) > liftBytesMax {
@@ -54,7 +54,7 @@ func (out *Lifted) Lift(text string, mode mysql.SQLMode) bool {
 			l.Form = append(l.Form, text[end:t.From]...)
 		}
 		if t.Kind == syntax.End {
-			return len(l.Literals) > 0
+			return l.words > 0
 		}
 		if t.Form == syntax.Open || l.ended && !t.Is(";") || !l.token(t) || len(l.Literals) > literalsMax {
 			return false
@@ -74,9 +74,13 @@ type lifter struct {
 	inLiftableClause bool // literals are extracted from the current clause
 	rowState         int  // 0 before the VALUES row, 1 from its start on, 2 after ON DUPLICATE KEY UPDATE
 	depth            int
+	// subqueries has the bit of each depth at which a subquery is open that began in a liftable clause.
+	subqueries uint64
 	// literalAllowed is set if the previous token may precede an extracted literal.
 	literalAllowed bool
 }
+
+func (l *lifter) atSubquery() bool { return l.subqueries>>l.depth&1 != 0 }
 
 // token processes one token. It returns false if the statement cannot be parameterized.
 func (l *lifter) token(t syntax.Token) bool {
@@ -137,7 +141,12 @@ func (l *lifter) operator(text string) bool {
 			l.rowState = 1
 		}
 	case ")":
-		l.depth--
+		if l.atSubquery() {
+			l.subqueries, l.inLiftableClause = l.subqueries&^(1<<l.depth), true
+		}
+		if l.depth--; l.depth < 0 {
+			return false
+		}
 	case ",":
 		if l.depth == 0 && l.rowState == 1 {
 			return false // a multi-row INSERT
@@ -167,8 +176,11 @@ func (l *lifter) word(text string) bool {
 		return l.insert || l.update || word == "select" || word == "delete"
 	}
 	switch word {
-	case "select": // a subquery outside WHERE keeps all its literals
-		return l.depth > 0 && !l.inLiftableClause && !l.insert && !l.update
+	case "select": // a subquery outside a liftable clause keeps all its literals
+		if l.inLiftableClause {
+			l.subqueries, l.inLiftableClause = l.subqueries|1<<l.depth, false
+		}
+		return l.depth > 0 && !l.insert
 	case "union", "except", "intersect", "interval", "with", "against":
 		return false
 	case "returning": // the literals of that clause determine column names
@@ -176,11 +188,11 @@ func (l *lifter) word(text string) bool {
 	case "into":
 		return l.words <= 4 && l.insert
 	case "where":
-		l.inLiftableClause = l.depth == 0
+		l.inLiftableClause = l.depth == 0 || l.atSubquery()
 	case "update":
 		l.rowState = 2 // ON DUPLICATE KEY UPDATE
 	case "set":
-		l.inLiftableClause = l.update
+		l.inLiftableClause = l.update && (l.depth == 0 || l.inLiftableClause) // or CHARACTER SET
 	case "value", "values":
 		l.inLiftableClause = l.inLiftableClause || l.insert && l.depth == 0
 	case "group", "order", "limit", "having", "window":

@@ -31,16 +31,25 @@ func TestLift(t *testing.T) {
 		},
 		{"SELECT a FROM t WHERE a > 1e+30 AND b < 2E-5 AND c = 1", "SELECT a FROM t WHERE a > 1e+30 AND b < 2E-5 AND c = ?|1"},
 		{"INSERT INTO t VALUES (1), (2)", ""},
-		{"SELECT a FROM t WHERE b = (SELECT 1)", ""},
+		{"SELECT a FROM t WHERE b = (SELECT 1) AND c = 2", "SELECT a FROM t WHERE b = (SELECT 1) AND c = ?|2"},
+		{
+			"DELETE FROM t WHERE b IN (SELECT a+1 FROM (SELECT a FROM u WHERE c=2) d WHERE (a=3) GROUP BY a, 1) AND c=4",
+			"DELETE FROM t WHERE b IN (SELECT a+1 FROM (SELECT a FROM u WHERE c=2) d WHERE (a=?) GROUP BY a, 1) AND c=?|3|4",
+		},
+		{
+			"UPDATE t SET a=(SELECT b FROM u ORDER BY CAST(c AS CHAR CHARACTER SET gbk), 1 LIMIT 2, 1), b=3",
+			"UPDATE t SET a=(SELECT b FROM u ORDER BY CAST(c AS CHAR CHARACTER SET gbk), 1 LIMIT 2, 1), b=?|3",
+		},
+		{"SELECT a) FROM t WHERE b = 1", ""},
 		{"SELECT (SELECT a FROM u WHERE b = 1) FROM t WHERE c = 2", "SELECT (SELECT a FROM u WHERE b = 1) FROM t WHERE c = ?|2"},
 		{" SELECT a  +\n1 FROM t WHERE  b = 2", "SELECT a  +\n1 FROM t WHERE b = ?|2"},
 		{"SELECT a FROM t WHERE b = @v", ""},
 		{"SELECT a FROM t WHERE b = 1 -- one", ""},
-		{"SELECT a FROM t WHERE b = 'a\\'b'", ""},
+		{"SELECT a FROM t WHERE b = 'a\\'b'", "SELECT a FROM t WHERE b = 'a\\'b'"},
 		{"SELECT a FROM t WHERE j->'$.a' = 1", ""},
 		{"SELECT a FROM t WHERE MATCH (a) AGAINST ('one')", ""},
 		{"SELECT a FROM t WHERE b = 1; SELECT 2", ""},
-		{"SELECT a + 1 FROM t", ""},
+		{"SELECT a + 1 FROM t", "SELECT a + 1 FROM t"},
 		{"CREATE TABLE t (a INT DEFAULT 5)", ""},
 	} {
 		var l Lifted
