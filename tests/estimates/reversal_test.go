@@ -90,3 +90,29 @@ func TestRuntimeFilterOfIndexJoinFallback(t *testing.T) {
 	require.Contains(t, text(plan[join:]), "TableFullScan")
 	require.EqualValues(t, files/kinds, plan[join].found, text(plan))
 }
+
+// TestIndexJoinExpectsCacheMisses joins fewer keys than would cost as much as the scan if all their rows were cached.
+func TestIndexJoinExpectsCacheMisses(t *testing.T) {
+	t.Parallel()
+	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
+	var picks []string
+	for i := range 400 {
+		picks = append(picks, fmt.Sprintf("(%d,%d)", i, i*150))
+	}
+	run(t, db, "CREATE TABLE pick (id INT PRIMARY KEY, item INT)")
+	run(t, db, "CREATE TABLE item (id INT PRIMARY KEY, price INT)")
+	fill(t, db, map[string][]string{"pick": picks})
+	run(t, db, "INSERT INTO item SELECT a.id * 400 + b.id, b.id FROM pick a, pick b WHERE a.id < 170")
+	run(t, db, "ANALYZE TABLE item")
+	looksUp := func(hint string, keys int) bool {
+		plan := explain(t, db, fmt.Sprintf(
+			"SELECT %s i.price FROM pick p LEFT JOIN item i ON i.id = p.item AND i.price >= 0 WHERE p.id < %d", hint, keys))
+		join := slices.IndexFunc(plan, func(n node) bool { return strings.Contains(n.id, "IndexHashJoin") })
+		require.GreaterOrEqual(t, join, 0, text(plan))
+		require.EqualValues(t, keys, plan[join].found)
+		return byKeys(plan[join:])
+	}
+	require.True(t, looksUp("", 250))
+	require.False(t, looksUp("", 300))
+	require.True(t, looksUp("/*+ INL_JOIN(i) */", 300))
+}

@@ -63,6 +63,25 @@ func IndexCost(entries float64, covers bool) float64 {
 func LookupsCost(keys, rows, factor float64) float64 { return keys * (LookupCost + rows) * factor }
 
 const (
+	// cacheMissCost is what a lookup costs more on average, if one in three decompresses a block of rows.
+	cacheMissCost = 80
+	// cachedLookups is the number of keys that a transaction looks up in a join. Its rows are usually cached.
+	cachedLookups = 256
+	// narrowColumns is the number of columns for which columnCost holds.
+	narrowColumns = 6
+)
+
+// ColdLookupsMax returns the number of lookups that cost as much as a scan with a runtime filter, given that some miss the block
+// cache. scan is the cost of reading so many rows. There is no limit for a scan of the row store, which misses the cache too.
+func ColdLookupsMax(scan, rows float64, columns int) float64 {
+	if scan >= rows {
+		return math.Inf(1)
+	}
+	filtered := 2 * scan * max(float64(columns)/narrowColumns, 1)
+	return max(filtered/(LookupCost+cacheMissCost), cachedLookups)
+}
+
+const (
 	// productCost is what each row costs more that comes of a join without conditions: such rows only exist to be found by the keys of several tables at
 	// once. That takes longer than to find a row of each, unless there are so few that the processor has them at hand.
 	productCost   = 8

@@ -79,12 +79,13 @@ func (pl *Planner) filterKeys(j *Join, n *logical.Join) {
 const wholeFiltered = 64 << 10
 
 // filterWhole gives an index join key filters for the case that it has too many keys to look them up, and reads all of the inner side: those that it has may
-// still be few of all.
+// still be few of all. Such a scan also replaces lookups that would be cheaper only if all their rows were cached.
 func (pl *Planner) filterWhole(j *Join) {
 	side, keys, targets := j.Lookup, j.LeftKeys, j.RightKeys
 	if side.Inner == j.Left {
 		keys, targets = targets, keys
 	}
+	limit := side.Path.Limit
 	for i, key := range keys {
 		if !key.IsCol() || !targets[i].IsCol() || !filterable(key.Type, targets[i].Type) {
 			continue
@@ -95,9 +96,13 @@ func (pl *Planner) filterWhole(j *Join) {
 				f := &KeyFilter{join: j, Key: key, Column: at.column}
 				pl.addFilter(at.reader, f)
 				side.Filters, side.FilterRows = append(side.Filters, f), max(side.FilterRows, int(most))
+				if s := at.reader.Scan; !s.Scan.Hints.Lookup && !pl.LocksRanges {
+					limit = min(limit, cost.ColdLookupsMax(pl.ScanCost(s.Scan), s.Rows, len(s.Scan.Cols)))
+				}
 			}
 		}
 	}
+	side.Path.Limit = limit
 }
 
 // filterable tells keys that are equal if their words are: integers of one sign, and dates or times of one type.
