@@ -25,6 +25,8 @@ type compiler struct {
 	arguments []node // of the inlined function whose body is being compiled
 
 	unfolded *tipb.Expr // a call that is evaluated only once, so that folding would gain nothing
+
+	ownConstants bool // see FoldConst
 }
 
 func compileNode(e *tipb.Expr, input []*tipb.FieldType, ctx *Context) (node, error) {

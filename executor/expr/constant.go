@@ -52,6 +52,10 @@ func (cc *compiler) constant(e *tipb.Expr) (node, error) {
 		return decimalConstant(e.Val, ft)
 	}
 	c := newConst(ft)
+	if cc.ownConstants && e.Tp == tipb.ExprType_MysqlJson && ft.Tp == column.TypeJSON {
+		c.aliasBytes(e.Val)
+		return c, nil
+	}
 	if err := decode(c, e.Val); err != nil {
 		return nil, fmt.Errorf("expr: %s constant of type %d: %w", e.Tp, ft.Tp, err)
 	}
@@ -137,11 +141,15 @@ func floatConstant(c *constNode, val []byte) error {
 const CopiedBytesMax = 1 << 20
 
 func (c *constNode) setBytes(val []byte) {
-	out := c.notNull()
 	if len(val) <= CopiedBytesMax {
-		out.setStr(0, val)
-		return
+		c.notNull().setStr(0, val)
+	} else {
+		c.aliasBytes(val)
 	}
+}
+
+func (c *constNode) aliasBytes(val []byte) {
+	out := c.notNull()
 	out.data = slices.Clip(val)
 	out.end(0)
 }

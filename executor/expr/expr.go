@@ -46,10 +46,20 @@ func Compile(e *tipb.Expr, input []*tipb.FieldType, ctx *Context) (Expr, error) 
 
 // EvalConst evaluates an expression without columns to one row. Nothing changes the result later.
 func EvalConst(e *tipb.Expr, ctx *Context) (arrow.Array, error) {
-	if ctx == nil {
-		ctx = &Context{}
+	return (&compiler{ctx: ctx, unfolded: e}).evalConst()
+}
+
+// FoldConst is EvalConst for constants that are values of this process, such as variables. As in a column, their JSON is neither
+// validated nor copied, so a lookup does not read the whole document. The result may alias e.
+func FoldConst(e *tipb.Expr, ctx *Context) (arrow.Array, error) {
+	return (&compiler{ctx: ctx, unfolded: e, ownConstants: true}).evalConst()
+}
+
+func (cc *compiler) evalConst() (arrow.Array, error) {
+	if cc.ctx == nil {
+		cc.ctx = &Context{}
 	}
-	root, err := (&compiler{ctx: ctx, unfolded: e}).compile(e, 1)
+	root, err := cc.compile(cc.unfolded, 1)
 	if err != nil {
 		return nil, err
 	}

@@ -67,6 +67,22 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
+// A routine that reads each element of a document does not copy the document for each.
+func TestLoopOverJSONVariable(t *testing.T) {
+	cluster := testcluster.Start(t, testcluster.Options{})
+	cluster.Exec(`CREATE PROCEDURE total(j JSON) BEGIN DECLARE i, s INT DEFAULT 0;
+		WHILE i < JSON_LENGTH(j) - 1 DO SET s = s + JSON_EXTRACT(j, CONCAT('$[', i, ']')), i = i + 1; END WHILE; SELECT s; END`)
+	const elements, padding = 500, 1 << 19
+	var before, after runtime.MemStats
+	var sum int
+	runtime.ReadMemStats(&before)
+	const call = `CALL total(CONCAT('[', REPEAT('2,', ?), '"', REPEAT('x', ?), '"]'))`
+	require.NoError(t, cluster.DB.QueryRowContext(t.Context(), call, elements, padding).Scan(&sum))
+	runtime.ReadMemStats(&after)
+	require.Equal(t, 2*elements, sum)
+	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(elements*padding/2))
+}
+
 // leastAllocations returns the least that the process allocates during a call of transaction.
 func leastAllocations(transaction func()) (objects, bytes float64) {
 	objects, bytes = math.Inf(1), math.Inf(1)

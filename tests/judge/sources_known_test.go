@@ -159,7 +159,7 @@ var knownOfSources = []knownOfSource{
 	{lostInPlace, func(d sourceDifference) bool {
 		return d.asColumn() && d.has(`parameter`, `peers.v_(year|bit)|peers.v_float [&|^]|[&|^] peers.v_float|^NULLIF\(\{`) ||
 			d.has(`text|blob`, `^NULLIF\(\{`+temporalValue+`.*`+numericValue) && d.ours.Type == "text" && d.oracle.Type != "text" ||
-			d.hasBoth(`text|blob`, `^(IF|CASE |COALESCE).*\{`+temporalValue, `peers.v_bit`)
+			d.hasBoth(`text|blob`, `^(IF|CASE |COALESCE|LAG).*\{`+temporalValue, `peers.v_bit`)
 	}},
 	// In arithmetic with a date, MySQL converts a number to a date, which drops its fraction and the digits of a small quotient.
 	{lostInPlace, func(d sourceDifference) bool {
@@ -192,6 +192,10 @@ var knownOfSources = []knownOfSource{
 	{"signedness of YEAR, BIT and hexadecimal literals", func(d sourceDifference) bool {
 		return d.has(`parameter`, `\} - peers.v_year|peers.v_year - \{`) && d.onlyOracleFails() && !d.plain[0].Failed &&
 			strings.HasPrefix(d.ours.Value, `"-`)
+	}},
+	// A YEAR is signed in Scree, so a negative difference is no error.
+	{"signedness of YEAR, BIT and hexadecimal literals", func(d sourceDifference) bool {
+		return d.has(`literal|text`, `^\{v_bit\} - peers.v_year`) && d.onlyOracleFails() && strings.HasPrefix(d.ours.Value, `"-`)
 	}},
 	// In a list that begins with a number, MySQL compares a word as 0, which then equals every other word.
 	{lostInPlace, func(d sourceDifference) bool {

@@ -72,6 +72,8 @@ type builder struct {
 	// sessionZones are the arguments of CONVERT_TZ that stand for @@session.time_zone, as in what AT TIME ZONE is parsed to.
 	sessionZones []*scalar.Expr
 	isolated     []IsolatedView
+	// borrowsParams is set if the result does not outlive the values of the parameters.
+	borrowsParams bool
 }
 
 // rel is a planned query block: its rows and how its columns are called.

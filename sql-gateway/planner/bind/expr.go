@@ -241,6 +241,9 @@ func (b *builder) param(p *test_driver.ParamMarkerExpr) (*scalar.Expr, error) {
 		return nil, sqlerr.New(mysql.ErrWrongArguments, "EXECUTE")
 	}
 	d := b.ctx.Params[p.Order]
+	if !b.borrowsParams {
+		d = d.Clone() // the plan outlives the caller's value
+	}
 	var ft *tipb.FieldType
 	if p.Order < len(b.ctx.ParamTypes) {
 		ft = b.ctx.ParamTypes[p.Order]

@@ -14,8 +14,9 @@ import (
 
 // BuildScalar translates an expression over the given columns to tipb (INSERT values, ON DUPLICATE KEY UPDATE, DEFAULT
 // expressions, SET). values are the offsets that VALUES(col) refers to by column name; nil forbids VALUES().
+// The result may alias ctx.Params.
 func BuildScalar(ctx *Context, node ast.ExprNode, columns []logical.Field, values map[string]int) (*tipb.Expr, error) {
-	t, err := TypeScalar(ctx, node, columns, values)
+	t, err := typeScalar(ctx, node, columns, values, true)
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +32,14 @@ type TypedScalar struct {
 
 // TypeScalar is BuildScalar for other values of the parameters, too.
 func TypeScalar(ctx *Context, node ast.ExprNode, columns []logical.Field, values map[string]int) (*TypedScalar, error) {
+	return typeScalar(ctx, node, columns, values, false)
+}
+
+func typeScalar(
+	ctx *Context, node ast.ExprNode, columns []logical.Field, values map[string]int, borrows bool,
+) (*TypedScalar, error) {
 	return bindToFixpoint(ctx, node, func(b *builder) (*TypedScalar, error) {
+		b.borrowsParams = borrows
 		c, cols := rowClause(b, columns, values)
 		e, err := c.build(node)
 		if err != nil {

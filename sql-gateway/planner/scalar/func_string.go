@@ -42,7 +42,12 @@ func stringFunctions() map[string]fnDef {
 		"strcmp": {"ss", searched(tipb.ScalarFuncSig_Strcmp)}, "find_in_set": {"ss", searched(tipb.ScalarFuncSig_FindInSet)},
 		"elt":      textual("iss*", tipb.ScalarFuncSig_Elt, lenLongest),
 		"make_set": textual("iss*", tipb.ScalarFuncSig_MakeSet, lenOfSet), "field": {"xxx*", field},
-		"hex": {"x", func(b *Builder, name string, a []*Expr) (*Expr, error) {
+		"hex": {"x", func(b *Builder, name string, a []*Expr) (_ *Expr, err error) {
+			if isTemporal(a[0].Type) {
+				if a[0], err = b.WithDeclaredDigits(a[0]); err != nil {
+					return nil, err
+				}
+			}
 			return b.byNumber(name, a[0], tipb.ScalarFuncSig_HexIntArg, tipb.ScalarFuncSig_HexStrArg, max(lenProduct(lenInBytes(a), 2), 16))
 		}},
 		"oct": {"x", inBase(8, tipb.ScalarFuncSig_OctInt)}, "bin": {"x", inBase(2, tipb.ScalarFuncSig_Bin)},

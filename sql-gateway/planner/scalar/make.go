@@ -101,7 +101,7 @@ func (b *Builder) Fold(e *Expr) (*Expr, error) {
 	}
 	quiet := *b.Ctx.Expr
 	quiet.Warnings = &expr.Warnings{}
-	arr, err := expr.EvalConst(pb, &quiet)
+	arr, err := expr.FoldConst(pb, &quiet)
 	var unsupported *expr.UnsupportedError
 	switch {
 	case errors.As(err, &unsupported):

@@ -24,9 +24,9 @@ const (
 	VariableMarkers
 )
 
-// Marker builds the constant for the ? marker with the given number. The plan outlives the caller's value, and so has a copy.
+// Marker builds the constant for the ? marker with the given number. It retains d.
 func (b *Builder) Marker(kind MarkerKind, number int, d datum.Datum, ft *tipb.FieldType) *Expr {
-	return b.parameter(b.markerConst(kind, d.Clone(), ft),
+	return b.parameter(b.markerConst(kind, d, ft),
 		&Parameter{marker: number, kind: kind, given: ft, variable: kind != LiteralMarkers})
 }
 
@@ -183,7 +183,7 @@ func (b *Builder) convertMarker(e *Expr, place *tipb.FieldType) (*Expr, error) {
 	if place.Tp == column.TypeDate {
 		return b.CastTo(e, dateOnly())
 	}
-	if class == EvalInt && IsUnsigned(place) && !bytes.ContainsRune(e.val.Bytes(), '-') {
+	if class == EvalInt && IsUnsigned(place) && !bytes.HasPrefix(bytes.TrimSpace(e.val.Bytes()), []byte("-")) {
 		return b.CastTo(e, UintType())
 	}
 	return b.As(e, class) // with its warning
