@@ -93,9 +93,6 @@ type varDep struct {
 	ok     bool
 }
 
-// Uses returns the tables and columns that the statement has resolved.
-func (w *planDeps) Uses() *privilege.List { return &w.uses }
-
 type recordingAuthorizer struct {
 	bind.Authorizer
 	uses *privilege.List
@@ -296,16 +293,15 @@ type Binding struct {
 	tables  bind.TableRoom
 }
 
-// HasSettingsOf reports whether the plan was made under the settings of another execution, including the state of its transaction.
-// Every reuse of the plan, or of something derived from it, must check this.
-func (r *Reusable) HasSettingsOf(ctx *bind.Context) bool {
+// hasSettingsOf reports whether the plan was made under the settings of another execution, including the state of its transaction.
+func (r *Reusable) hasSettingsOf(ctx *bind.Context) bool {
 	return !ctx.AsOf && r.settings == settingsOf(ctx) && r.varsUnchanged(ctx)
 }
 
 // For returns the plan bound to another execution, or nil if the plan is not valid for that execution. It overwrites b, in which
 // the result lies.
 func (r *Reusable) For(ctx *bind.Context, b *Binding) (*Plan, error) {
-	if !r.HasSettingsOf(ctx) || !r.objectsUnchanged(ctx) {
+	if !r.hasSettingsOf(ctx) || !r.objectsUnchanged(ctx) {
 		return nil, nil
 	}
 	r.firstReuse.Do(func() { r.sizes, r.compiled = scanSizes(ctx, r.plan.Query), r.plan.Compile() })

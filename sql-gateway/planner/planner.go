@@ -213,8 +213,7 @@ func planBound(b *bind.Bound, try Trial) (*exec.Query, error) {
 	if subqueries != nil && len(b.Scalars) > 0 {
 		o.Outer = subqueries
 	}
-	q := &exec.Query{Fields: b.Fields, Ctx: b.Exprs.Ctx, Params: len(b.Context.Params)}
-	q.ParamTypes = slices.Clone(b.Context.ParamTypes) // a cached plan must not keep the memory of its first execution alive
+	q := &exec.Query{Fields: b.Fields, Ctx: b.Exprs.Ctx}
 	q.Locks, q.SkipsLocked, q.Defers, q.StrictResult = b.Locks, b.SkipsLocked, b.Defers, b.StrictResult
 	q.MaySkipUnlocked = b.MaySkipUnlocked
 	o.restrictShared(b)

@@ -35,7 +35,7 @@ type change struct {
 }
 
 func (e *execution) change(p *plan) (wire.OK, error) {
-	if p != nil && p.locks() || e.loadsFromTables() {
+	if p != nil && p.Locks || e.loadsFromTables() {
 		if err := e.beginLocking(); err != nil {
 			return wire.OK{}, err
 		}
@@ -53,16 +53,14 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 		c.env.Room = &c.room
 	}
 	if p != nil {
-		if c.rows = p.Plan; p.Plan != nil {
-			e.targets = p.Tables
-		}
+		c.rows, e.targets = p.Plan, p.Tables
 		if len(p.Functions) > 0 {
 			c.env.FunctionReads = e.functionReads
 		}
 		if _, inserts := e.node.(*ast.InsertStmt); inserts {
 			c.env.MayBulk = func() bool { return !e.txn.Pessimistic && e.bulkObstacle() == "" }
 		}
-		if e.fillsNewTable && !p.locks() { // a locking read is repeated after a conflict
+		if e.fillsNewTable && !p.Locks { // a locking read is repeated after a conflict
 			c.env.Ingest = e.ingest
 		}
 	}

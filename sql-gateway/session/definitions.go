@@ -156,7 +156,7 @@ func (e *execution) changesOrLocks() bool {
 func checkOutdatedPlan(p *plan, err error) (*plan, error) {
 	var known *sqlerr.Error
 	lacking := []uint16{mysql.ErrBadField, mysql.ErrKeyDoesNotExist, mysql.ErrFtMatchingKeyNotFound, mysql.ErrUnknownPartition}
-	if err == nil && p.locks() || errors.As(err, &known) && slices.Contains(lacking, known.Code) {
+	if err == nil && p.Locks || errors.As(err, &known) && slices.Contains(lacking, known.Code) {
 		return nil, errDefinitionChanged()
 	}
 	return p, err
@@ -164,7 +164,7 @@ func checkOutdatedPlan(p *plan, err error) (*plan, error) {
 
 // checkAdvancedPlan fails a query that would read past its snapshot although its locking clause turned out to lock nothing.
 func (e *execution) checkAdvancedPlan(p *plan) error {
-	if _, explains := e.node.(*ast.ExplainStmt); e.definitions.advanced && e.effect != effect.WritesRows && !explains && !p.locks() {
+	if _, explains := e.node.(*ast.ExplainStmt); e.definitions.advanced && e.effect != effect.WritesRows && !explains && !p.Locks {
 		return errDefinitionChanged()
 	}
 	return nil

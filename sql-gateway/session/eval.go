@@ -86,7 +86,7 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 		run = e.lockingRead
 	}
 	res, err := run(p)
-	if p.locks() || e.locksSubquery {
+	if p.Locks || e.locksSubquery {
 		e.txn.EndStatement() // all rows have been read
 	}
 	if err != nil {

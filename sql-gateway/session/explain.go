@@ -92,7 +92,7 @@ func (e *execution) describeExplain(c *bind.Context, stmt *ast.ExplainStmt) ([]w
 
 // analyze runs the query and drops its rows. If it locks some, they are locked.
 func (e explanation) analyze(query ast.Node) (stats *exec.RunStats, err error) {
-	if !e.of.locks() {
+	if !e.of.Locks {
 		return e.measure()
 	}
 	err = e.lockQuery(query, e.of, func() error {

@@ -163,7 +163,7 @@ func (e *execution) runSteps() (*result, error) {
 		return nil, err
 	}
 	p, err := e.plan()
-	if err == nil && (p == nil || !p.locks()) {
+	if err == nil && (p == nil || !p.Locks) {
 		err = e.s.txn.Settle(e.ctx, &e.reads.Access)
 	}
 	if err != nil {

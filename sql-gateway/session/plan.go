@@ -23,19 +23,18 @@ import (
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// plan is the executable form of a statement: a plan from the planner, or a cached point get (see pointPlan).
+// plan is the executable form of a statement.
 type plan struct {
-	*planner.Plan // nil for a cached point get
-	columns       []wire.Column
-	reusable      *planner.Reusable // the form for the plan cache; nil if the plan is not cacheable
-	stored        *read.Records     // reads records without operators; nil if operators are needed
-	keys          [][]byte          // the record keys of a cached point get
-	usage         *read.PlanUsage   // nil if the plan does not run
+	*planner.Plan
+	columns  []wire.Column
+	reusable *planner.Reusable // the form for the plan cache; nil if the plan is not cacheable
+	stored   *read.Records     // reads records without operators; nil if operators are needed
+	usage    *read.PlanUsage   // nil if the plan does not run
 }
 
 // open returns the operator that produces the plan's rows.
 func (p *plan) open(e *execution) (executor.Operator, error) {
-	if keys := p.recordKeys(); keys != nil && !p.locks() {
+	if keys := p.recordKeys(); keys != nil && !p.Locks {
 		return e.reads.OpenRecords(p.stored, keys, e.retainsRows())
 	}
 	return p.Open(e.ctx, &e.reads)
@@ -44,19 +43,15 @@ func (p *plan) open(e *execution) (executor.Operator, error) {
 // recordKeys returns the keys of the records whose stored columns form the plan's result. It returns nil if the plan needs
 // operators.
 func (p *plan) recordKeys() [][]byte {
-	switch {
-	case p.stored == nil:
+	if p.stored == nil {
 		return nil
-	case p.Plan == nil:
-		return p.keys
-	default:
-		return p.Records()
 	}
+	return p.Records()
 }
 
 // storedRecords returns the decoder of the records that form the result of p, or nil if p needs operators.
 func storedRecords(p *plan) *read.Records {
-	if p.Plan == nil || len(p.Tables) > 0 || len(p.Source) > 0 || len(p.Instants) > 0 {
+	if len(p.Tables) > 0 || len(p.Source) > 0 || len(p.Instants) > 0 {
 		return nil
 	}
 	if of := p.Stored(); of != nil {
@@ -71,13 +66,10 @@ func (e *execution) retainsRows() bool {
 	return e.w == nil || e.w.HasCursor() || e.into != nil || e.statement.rowSink != nil
 }
 
-// locks reports whether the plan locks rows other than those that the statement modifies.
-func (p *plan) locks() bool { return p.Plan != nil && p.Locks }
-
 // foundRows returns the value of FOUND_ROWS() after a query. It is the number of rows sent or skipped by an offset or, with
 // SQL_CALC_FOUND_ROWS, the number of rows before LIMIT.
 func (p *plan) foundRows(sent uint64) uint64 {
-	if p != nil && p.Plan != nil {
+	if p != nil {
 		if n, counted := p.FoundRows(); counted {
 			return n
 		}
@@ -94,7 +86,7 @@ func (e *execution) plan() (*plan, error) {
 	}
 	cache := e.planCache(node)
 	if e.m.watchPlan != nil {
-		cache = nil // the watch needs a full plan, which a cached point get lacks
+		cache = nil // only new plans are passed to the watch
 	}
 	if e.m.underestimate != nil {
 		cache = nil // the new plan may suit only these parameter values

@@ -17,7 +17,6 @@ import (
 // planCache holds one session's cached plans for one statement. A statement may need several plans, for example when a parameter is
 // NULL, is a string instead of a number, or selects a much larger range.
 type planCache struct {
-	point pointPlan
 	plans []cachedPlan // most recently used first
 	exprs *dml.KeptExprs
 	key   planKey // the statement's key in the shared caches
@@ -43,14 +42,11 @@ const (
 	missesMax = 64
 )
 
-// find returns a cached plan that is valid for e, or nil if the statement must be planned. It tries the point plan, then the
+// find returns a cached plan that is valid for e, or nil if the statement must be planned. It tries the
 // session's plans, then the shared plans. c may be nil.
 func (c *planCache) find(e *execution, node ast.Node) (*plan, error) {
 	if c == nil {
 		return nil, nil
-	}
-	if p := c.point.bind(e); p != nil {
-		return p, nil
 	}
 	p, i, err := e.firstValidPlan(c.plans, node)
 	if p != nil {
@@ -62,7 +58,7 @@ func (c *planCache) find(e *execution, node ast.Node) (*plan, error) {
 		return p, err
 	}
 	if p, _, err = e.firstValidPlan(e.s.gw.plans.get(c.key), node); p != nil {
-		c.addToSession(e, p)
+		c.addToSession(p)
 	}
 	return p, err
 }
@@ -99,15 +95,13 @@ func (c *planCache) add(e *execution, p *plan) {
 		e.s.gw.plans.update(c.key, func(have []cachedPlan) []cachedPlan { // newest first; a full list loses the oldest
 			return slices.Concat([]cachedPlan{{p.reusable, p.columns, nil, p.usage}}, have[:min(len(have), plansMax-1)])
 		})
-		c.addToSession(e, p)
+		c.addToSession(p)
 	}
 }
 
 // addToSession stores a plan in the session's cache only.
-func (c *planCache) addToSession(e *execution, p *plan) {
-	if _, query := e.node.(*ast.SelectStmt); !query || p.locks() || e.sharesNestedReads() || !c.point.store(p) {
-		c.plans = slices.Insert(c.plans[:min(len(c.plans), plansMax-1)], 0, cachedPlan{p.reusable, p.columns, storedRecords(p), p.usage})
-	}
+func (c *planCache) addToSession(p *plan) {
+	c.plans = slices.Insert(c.plans[:min(len(c.plans), plansMax-1)], 0, cachedPlan{p.reusable, p.columns, storedRecords(p), p.usage})
 }
 
 // cachesPlans reports whether this execution may cache plans and compiled expressions for later executions.

@@ -130,7 +130,7 @@ func (h *programHost) Query(ctx context.Context, q *program.SQL, args []interpre
 	}
 	rows := &programRows{}
 	st.rowSink = func(res *result) error {
-		if q.Into != nil && res.plan != nil && res.plan.Plan != nil {
+		if q.Into != nil && res.plan != nil {
 			rows.fields = res.plan.Fields
 		}
 		return rows.fill(ctx, h.s, res)

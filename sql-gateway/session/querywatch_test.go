@@ -48,7 +48,7 @@ func TestQueryWatch(t *testing.T) {
 	}
 }
 
-// Watches also match a prepared statement that has a cached plan or a cached point get.
+// Watches also match a prepared statement that has a cached plan.
 func TestPreparedQueryWatch(t *testing.T) {
 	parallel(t)
 	a := connect(t, serverOf(t))

@@ -20,7 +20,7 @@ type result struct {
 
 // runQuery starts a query. Unless it locks them, its rows are read as they are consumed.
 func (e *execution) runQuery(p *plan) (*result, error) {
-	if p.locks() || e.sharesNestedReads() {
+	if p.Locks || e.sharesNestedReads() {
 		return e.lockingRead(p)
 	}
 	rows, err := p.open(e)

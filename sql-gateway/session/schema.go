@@ -108,16 +108,6 @@ func (t tables) current(db, name string, checkLocks func(*schema.Table) error) (
 	}
 }
 
-// useUnchanged is the fast path of Table for a definition that was found in the schema snapshot in. If that snapshot is still
-// current, it takes the metadata lock without a lookup by name. It returns false if the caller must call Table.
-func (t tables) useUnchanged(def *schema.Table, in *schema.Snapshot) bool {
-	s := t.e.s
-	t.e.definitions.resolved = true
-	return s.gw.Catalog.Current() == in && !s.temporary.Exist() && t.e.unlisted == nil &&
-		len(def.Locks) == 0 && !s.gw.TableLocks.Has(s.id) && s.txn.TryUse(def) &&
-		s.gw.Catalog.Current() == in && t.inSnapshot(def)
-}
-
 // historicalTable resolves a table name in the schema of a historical read.
 func (t tables) historicalTable(schema *schema.Snapshot, db, name string) (*schema.Table, error) {
 	def, err := schema.Table(db, name)

@@ -111,8 +111,3 @@ func (l *List) Add(u Use) {
 
 // Tables returns the uses that are not of columns. The caller may append to the result.
 func (l *List) Tables() []Use { return slices.Clip(l.tables) }
-
-// HasViews reports whether the statement uses a view.
-func (l *List) HasViews() bool {
-	return slices.ContainsFunc(l.tables, func(u Use) bool { return u.View != nil })
-}

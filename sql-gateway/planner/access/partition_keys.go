@@ -49,19 +49,6 @@ func inTable(key []byte, id int64) []byte {
 	return append(out, key[tablekey.TablePrefixLen:]...)
 }
 
-// Place returns a record key with the physical table ID of its partition. ok is false if the key does not determine a partition
-// that the statement may read.
-func (p *Path) Place(key []byte) (_ []byte, ok bool) {
-	if p.Pruning == nil {
-		return key, true
-	}
-	at, ok := p.locator()(key)
-	if !ok || at < 0 || p.Pruning.selected != nil && !p.Pruning.selected[at] {
-		return nil, false
-	}
-	return inTable(key, p.Table.Partitioning.Partitions[at].ID), true
-}
-
 // placeAll returns record keys with the physical table IDs of their partitions. It omits keys that belong to no partition that is
 // read. ok is false if no key remains, or if a key does not determine its partition and pruning has not left exactly one.
 func (p *Path) placeAll(keys [][]byte) (out [][]byte, ok bool) {

@@ -407,17 +407,3 @@ func AllConst(path *Path) bool {
 
 // IsUnique reports whether the path gives at most one row for each combination of its parts' values.
 func (p *Path) IsUnique() bool { return p.unique }
-
-// IsRecord reports whether a path leads to a single record key: each column of the key equals one value. A unique prefix of
-// the key is not enough: no record has it as its key.
-func (p *Path) IsRecord() bool {
-	if p.Index != nil || len(p.Parts) != len(KeyColumns(p.Table, nil)) {
-		return false
-	}
-	for _, part := range p.Parts {
-		if !part.IsPoint() || len(part.Points) != 1 || p.Form(part).MayHaveSeveralKeys() {
-			return false
-		}
-	}
-	return true
-}

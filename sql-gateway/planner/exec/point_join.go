@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
 // pointJoinOp is an index join of one outer row with the record that its key names. The key enforces all join
@@ -75,3 +76,15 @@ func (j *pointJoinOp) innerRow(ctx context.Context) ([]arrow.Array, error) {
 
 func (j *pointJoinOp) Fields() []*tipb.FieldType { return j.of.fields }
 func (j *pointJoinOp) Close() error              { return errors.Join(j.Operator.Close(), j.of.outer.Close()) }
+
+// plainKey are the types whose values a value of the same kind equals just when their keys are equal: not YEAR, to which
+// 24 is 2024.
+func plainKey(ft *tipb.FieldType) bool {
+	switch scalar.EvalOf(ft) {
+	case scalar.EvalInt:
+		return ft.Tp != column.TypeYear && ft.Tp != column.TypeBit
+	case scalar.EvalString:
+		return !scalar.IsEnumSet(ft)
+	}
+	return false
+}

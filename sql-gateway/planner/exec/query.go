@@ -32,9 +32,6 @@ type Query struct {
 	Scalars []*physical.ScalarPlan
 	Shared  []*physical.SharedPlan
 	Ctx     *scalar.Context
-	// Params is the number of the statement's parameters, ParamTypes are the types that it was planned for.
-	Params     int
-	ParamTypes []*tipb.FieldType
 	// Parameters are those of the plan, and values theirs in this execution.
 	Parameters []*scalar.Parameter
 	values     []datum.Datum
