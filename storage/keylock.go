@@ -1,7 +1,6 @@
 package storage
 
-// KeyLock asks a store in the same process for an exclusive pessimistic lock on one key, and for the key's value. Its fields are
-// those of a kvrpcpb.PessimisticLockRequest.
+// KeyLock is the argument of the deprecated kvclient.LocalStore.LockAndRead, and exists only so that its users compile.
 type KeyLock struct {
 	At                                     Region
 	Key, Primary                           []byte

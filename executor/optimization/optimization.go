@@ -111,9 +111,9 @@ type UnknownError struct{ Name string }
 
 func (e *UnknownError) Error() string { return fmt.Sprintf("unknown optimization %q", e.Name) }
 
-// byName maps names to sets. "all" stands for every fast path and rule.
+// byName maps names to sets. "all" stands for every fast path and rule, and a removed optimization for none.
 var byName = func() map[string][]ID {
-	m := map[string][]ID{"all": All(), sizeThresholdsName: {SizeThresholds}}
+	m := map[string][]ID{"all": All(), sizeThresholdsName: {SizeThresholds}, "native_lock": nil}
 	for _, id := range All() {
 		m[id.String()] = []ID{id}
 	}

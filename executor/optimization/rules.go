@@ -128,7 +128,6 @@ const (
 	MultiRegionCommit
 	OnePhaseValidation
 	WritePrepared
-	NativeLock
 )
 
 var ruleNames = [...]string{
@@ -235,9 +234,8 @@ var ruleNames = [...]string{
 	MultiRegionCommit:           "multi_region_commit",
 	OnePhaseValidation:          "one_phase_validation",
 	WritePrepared:               "write_prepared",
-	NativeLock:                  "native_lock",
 }
 
 // InTransactionClient reports whether the transaction client applies the optimization. It counts that in its metrics, and does not
 // call [ID.Applied].
-func (id ID) InTransactionClient() bool { return id >= PiggybackedTimestamps && id <= NativeLock }
+func (id ID) InTransactionClient() bool { return id >= PiggybackedTimestamps && id <= WritePrepared }

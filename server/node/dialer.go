@@ -8,9 +8,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/server/flight"
-	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/kvservice"
-	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -77,13 +75,7 @@ func (c *Cluster) LocalStore() kvclient.LocalStore {
 		return kvclient.LocalStore{}
 	}
 	s, demand := c.stores[0], c.Demand()
-	lock := func(ctx context.Context, l storage.KeyLock) (value []byte, ok bool) {
-		if value, ok = s.service.LockAndRead(ctx, l); ok && demand != nil {
-			demand.Record(hotspot.Access{Region: l.At.ID, Keys: 1, Bytes: len(l.Key)})
-		}
-		return value, ok
-	}
-	local := kvclient.LocalStore{ID: s.id, AwaitAcknowledged: s.raft.AwaitAcknowledged, LockAndRead: lock}
+	local := kvclient.LocalStore{ID: s.id, AwaitAcknowledged: s.raft.AwaitAcknowledged}
 	if demand != nil {
 		local.NoteMultiRegionCommit, local.NoteCommitRegions = demand.RecordCommit, c.demand.commits.Record
 	}

@@ -30,7 +30,7 @@ type TxnOptions struct {
 	WritePrepared bool
 	// AlwaysLarge is for tests. With WritePrepared, it makes a transaction of any size take that path.
 	AlwaysLarge bool
-	// NativeLocks lets LockRead of a single key try LocalStore.LockAndRead before it builds a request.
+	// Deprecated: NativeLocks has no effect. Every lock takes a request, with the same result.
 	NativeLocks bool
 	// DeferSnapshot lets the transaction begin without a request, if PiggybackTimestamps has left an unused timestamp. It then has
 	// no snapshot until it reads a key that it has not locked, and may never need one. The caller must call EnsureSnapshot before
@@ -57,7 +57,6 @@ func (c *Client) BeginWith(ctx context.Context, o TxnOptions) (*Txn, error) {
 	o.MultiRegionCommit = o.MultiRegionCommit && c.features.Active(feature.AtomicWrites)
 	o.OnePhaseValidation = o.OnePhaseValidation && c.features.Active(feature.OnePhaseValidation)
 	o.WritePrepared = o.WritePrepared && c.features.Active(feature.WritePrepared)
-	o.NativeLocks = o.NativeLocks && c.opts.LocalStore.ID != 0
 	t := &Txn{c: c, opts: o, first: Snapshot{c: c}}
 	t.ranges.t = t
 	var start issuedTS

@@ -56,7 +56,7 @@ type LocalStore struct {
 	ID uint64 // 0 if there is none
 	// AwaitAcknowledged is that of storage.ReplicatedStore.
 	AwaitAcknowledged func(context.Context, storage.LogPosition) error
-	// LockAndRead locks a key that has neither a lock nor a new version, and returns its value. Otherwise it returns false.
+	// Deprecated: LockAndRead is never called.
 	LockAndRead func(context.Context, storage.KeyLock) (value []byte, ok bool)
 	// NoteMultiRegionCommit, if set, is called for each region of a commit that takes one phase if one store leads them all.
 	NoteMultiRegionCommit func(region uint64)

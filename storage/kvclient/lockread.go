@@ -10,7 +10,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/internal/invariants"
-	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -126,26 +125,6 @@ func (t *Txn) lockReadAs(ctx context.Context, mode lockMode, keys [][]byte, wait
 		return t.ReadNewest(ctx)
 	}
 	return t.readAt(ctx, l.piggyback.TS)
-}
-
-// lockNatively reports whether the call is a plain LockRead of one key, and the local store has granted it without a request.
-func (l *lockCall) lockNatively(ctx context.Context, r *Region) bool {
-	t, local := l.t, &l.t.c.opts.LocalStore
-	if !t.opts.NativeLocks || len(l.keys) != 1 || r.Leader.GetStoreId() != local.ID ||
-		l.mode != lockedAlone || l.onlyExisting || l.since != 0 || t.buf.mustNotExist(l.keys[0]) || l.reliesOnShare(l.keys[0]) {
-		return false
-	}
-	defer waits.EnterStore(ctx, local.ID).Leave()
-	val, ok := local.LockAndRead(ctx, storage.KeyLock{
-		At: storage.Region{ID: r.Meta.Id, Epoch: r.Meta.RegionEpoch, Peer: r.Leader}, Key: l.keys[0], Primary: l.p.primary,
-		StartTS: t.startTS, ForUpdateTS: l.p.forUpdateTS, MinCommitTS: l.minCommitTS(), TTL: t.c.ttlFromNow(t.began, lockTTLMax),
-		TxnSource: t.source,
-	})
-	if ok {
-		l.grants[0] = lockGrant{val: val, ts: l.p.forUpdateTS, cached: true}
-		t.c.metrics.nativeLocks.Inc()
-	}
-	return ok
 }
 
 // setGrants records the values that a store has returned for keys, which are consecutive in l.keys. Concurrent calls have different

@@ -12,9 +12,9 @@ type metrics struct {
 	localReads                                *prometheus.CounterVec
 	localServed, localUncovered, localRefused prometheus.Counter
 
-	shortcuts                                                          *prometheus.CounterVec
-	deferredSnapshots, speculations, floors, followerAcks, nativeLocks prometheus.Counter
-	multiRegionCommits, storeValidations, preparedWrites               prometheus.Counter
+	shortcuts                                             *prometheus.CounterVec
+	deferredSnapshots, speculations, floors, followerAcks prometheus.Counter
+	multiRegionCommits, storeValidations, preparedWrites  prometheus.Counter
 
 	requests     prometheus.Histogram
 	timestamps   prometheus.Histogram
@@ -66,7 +66,8 @@ func newMetrics() *metrics {
 	shortcut := m.shortcuts.WithLabelValues
 	m.deferredSnapshots, m.speculations = shortcut("deferred_snapshot"), shortcut("speculative_read")
 	m.floors, m.followerAcks = shortcut("piggybacked_commit_timestamp"), shortcut("follower_acknowledgement")
-	m.nativeLocks, m.multiRegionCommits = shortcut("native_lock"), shortcut("multi_region_commit")
+	m.multiRegionCommits = shortcut("multi_region_commit")
+	shortcut("native_lock") // a released series, which stays 0
 	m.storeValidations, m.preparedWrites = shortcut("one_phase_validation"), shortcut("write_prepared")
 	for k, name := range backoffNames {
 		m.waits[k] = m.backoffs.WithLabelValues(name)

@@ -304,9 +304,6 @@ func (l *lockCall) all(ctx context.Context, bo *Backoff, keys [][]byte) error {
 // batch locks the keys of one region.
 func (l *lockCall) batch(ctx context.Context, bo *Backoff, b batch) error {
 	c := l.t.c
-	if l.lockNatively(ctx, b.region) {
-		return nil
-	}
 	msg := l.message(b.keys)
 	defer msg.release()
 	req := &msg.req

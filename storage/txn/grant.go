@@ -14,7 +14,7 @@ type wantedLock struct {
 }
 
 // grant decides whether a transaction gets a new lock on a key that no other transaction holds. Every way to such a lock leads
-// through it: a request, LockAndRead, the early release by a commit, and the prewrite of a key that is not locked yet. It returns
+// through it: a request, the early release by a commit, and the prewrite of a key that is not locked yet. It returns
 // *mvcc.LockedError if a range lock is in the way. The client then waits with a request for the range of that key.
 //
 // The caller holds the key's latch, and keeps or stores the lock before it releases that.

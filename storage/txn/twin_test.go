@@ -243,9 +243,6 @@ func (tw *twins) lock() {
 		req.MinCommitTs = start + 1
 	}
 	keys := tw.keys()
-	if tw.rarely("native") && tw.lockNatively(*req, keys[0]) {
-		return
-	}
 	if req.WakeUpMode > 0 && !tw.rarely("several") {
 		keys = keys[:1]
 	}
@@ -260,23 +257,6 @@ func (tw *twins) lock() {
 		req.Mutations = append(req.Mutations, mu)
 	}
 	same(tw, req, tw.m.PessimisticLock, tw.n.PessimisticLock)
-}
-
-// lockNatively reports whether LockAndRead has locked key. The naive service must then grant the request for it, with that value.
-func (tw *twins) lockNatively(req kvrpcpb.PessimisticLockRequest, key []byte) bool {
-	value, ok := tw.m.LockAndRead(context.Background(), storage.KeyLock{
-		At: RegionOf(req.Context), Key: key, Primary: req.PrimaryLock,
-		StartTS: req.StartVersion, ForUpdateTS: req.ForUpdateTs, MinCommitTS: req.MinCommitTs, TTL: req.LockTtl,
-	})
-	if !ok {
-		return false
-	}
-	req.ReturnValues, req.LockOnlyIfExists, req.WakeUpMode = true, false, kvrpcpb.PessimisticLockWakeUpMode_WakeUpModeNormal
-	req.Mutations = []*kvrpcpb.Mutation{{Op: kvrpcpb.Op_PessimisticLock, Key: key}}
-	same(tw, &req, func(context.Context, *kvrpcpb.PessimisticLockRequest) (*kvrpcpb.PessimisticLockResponse, error) {
-		return &kvrpcpb.PessimisticLockResponse{Values: [][]byte{value}, NotFounds: []bool{value == nil}}, nil
-	}, tw.n.PessimisticLock)
-	return true
 }
 
 func (tw *twins) unlock() {

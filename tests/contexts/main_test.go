@@ -49,7 +49,6 @@ const scriptSample = 5
 func TestContexts(t *testing.T) {
 	suite := deployment.Suite{First: *firstSeed, Seeds: *seeds, Sufficient: defaultSeeds, Exempt: map[optimization.ID]string{
 		optimization.OnePhaseValidation: "the transactions of trials are rolled back",
-		optimization.NativeLock:         "few trials lock a single row by its key, and under few layouts",
 	}}
 	if *onlyContexts != "" || *statements < defaultStatements {
 		suite.Sufficient = math.MaxInt

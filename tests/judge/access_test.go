@@ -24,7 +24,6 @@ func TestAccess(t *testing.T) {
 	const rolledBack = "generated changes are rolled back, and the others write a few rows"
 	suite := deployment.Suite{First: *seed, Seeds: 1, Sufficient: 1, Exempt: map[optimization.ID]string{
 		optimization.OnePhaseValidation: rolledBack, optimization.WritePrepared: rolledBack,
-		optimization.NativeLock: "few transactions lock a single row by its key",
 	}}
 	suite.Run(t, func(t *testing.T, c *deployment.Cluster, _ uint64) {
 		var ours gateways

@@ -51,7 +51,7 @@ func newClient(c *cluster, name string, tasks *raftsim.Tasks, rng *rand.Rand, le
 	}
 	cl.Client = kvclient.New(cl, cl, kvclient.Options{
 		Sleep: cl.sleep, Rand: func() float64 { return 0.5 }, Concurrency: 4, Logger: quiet, Slowdown: cl.slowdown,
-		LocalStore: kvclient.LocalStore{ID: cl.home, AwaitAcknowledged: cl.awaitAcknowledged, LockAndRead: cl.lockAndRead},
+		LocalStore: kvclient.LocalStore{ID: cl.home, AwaitAcknowledged: cl.awaitAcknowledged},
 	})
 	return cl
 }

@@ -115,7 +115,7 @@ func (wl *workload) onNode(cl *client, rng *rand.Rand, n int, appends bool) {
 	defer cancel()
 	o := kvclient.TxnOptions{
 		Pessimistic: appends && rng.IntN(2) == 0, PiggybackTimestamps: true, FollowerAcknowledgement: true,
-		LocalReads: rng.IntN(3) > 0, DeferSnapshot: n < lists, NativeLocks: true, MultiRegionCommit: true,
+		LocalReads: rng.IntN(3) > 0, DeferSnapshot: n < lists, MultiRegionCommit: true,
 	}
 	wl.adjust(&o)
 	txn, err := cl.BeginWith(ctx, o)
@@ -152,7 +152,7 @@ func anyOptions(rng *rand.Rand, pessimistic bool) kvclient.TxnOptions {
 	on := func() bool { return rng.IntN(4) > 0 }
 	return kvclient.TxnOptions{
 		Pessimistic: pessimistic, PiggybackTimestamps: on(), LocalReads: on(), FollowerAcknowledgement: on(), DeferSnapshot: on(),
-		NativeLocks: on(), MultiRegionCommit: on(), OnePhaseValidation: on(), WritePrepared: !on(), AlwaysLarge: true,
+		MultiRegionCommit: on(), OnePhaseValidation: on(), WritePrepared: !on(), AlwaysLarge: true,
 	}
 }
 
@@ -201,21 +201,6 @@ func (cl *client) awaitAcknowledged(ctx context.Context, at storage.LogPosition)
 		return errLost
 	}
 	return n.m.Raft.AwaitAcknowledged(raftsim.WithName(ctx, fmt.Sprintf("%s awaits %v", cl.name, at)), at)
-}
-
-// lockAndRead is that of kvclient.LocalStore.
-func (cl *client) lockAndRead(ctx context.Context, l storage.KeyLock) ([]byte, bool) {
-	what := fmt.Sprintf("native lock of %x", l.Key)
-	if cl.travel(ctx, what) != nil {
-		return nil, false
-	}
-	n := cl.c.nodes[cl.home]
-	if n == nil || !n.m.Up() {
-		return nil, false
-	}
-	over := n.m.Life()
-	value, ok := n.service.LockAndRead(raftsim.WithName(context.WithoutCancel(ctx), cl.name+" "+what), l)
-	return value, cl.travel(ctx, "answer to "+what) == nil && ok && !over()
 }
 
 // barrierRequest gives a request the encoding by which call names it.

@@ -225,7 +225,6 @@ func (s *State) clientOptions(mode Mode, mayDefer bool) kvclient.TxnOptions {
 		OnePhaseValidation:      !disabled.Has(optimization.OnePhaseValidation),
 		WritePrepared:           !disabled.Has(optimization.WritePrepared),
 		AlwaysLarge:             disabled.Has(optimization.SizeThresholds),
-		NativeLocks:             !disabled.Has(optimization.NativeLock),
 	}
 }
 
