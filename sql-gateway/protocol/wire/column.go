@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
@@ -77,11 +78,11 @@ func (f textForm) setOf(ft *tipb.FieldType) *charset.Charset {
 
 // name is a name as the client gets it.
 func (f textForm) name(s string) string {
-	if f.set != nil {
+	if s = shorten(s); f.set != nil {
 		b, _ := f.set.AppendEncoded(nil, []byte(s))
 		s = string(b)
 	}
-	return shorten(s)
+	return s
 }
 
 // append appends a ColumnDefinition41.
@@ -106,7 +107,11 @@ func (c *Column) append(b []byte, text textForm) []byte {
 
 func shorten(name string) string {
 	if len(name) > maxNameLength {
-		return name[:maxNameLength]
+		end := maxNameLength
+		for end > maxNameLength-utf8.UTFMax && !utf8.RuneStart(name[end]) { // clients fail on a part of a character
+			end--
+		}
+		return name[:end]
 	}
 	return name
 }
