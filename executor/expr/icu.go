@@ -9,6 +9,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"golang.org/x/text/unicode/rangetable"
+
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -38,7 +40,7 @@ type icuPattern struct {
 // Set members in a form that both engines accept.
 const (
 	wideWord  = `\p{L}\p{Nl}\p{M}\p{Nd}\p{Pc}` + "\u200c\u200d\u24b6-\u24e9"
-	wideSpace = `\t\n\f\r\p{Z}`
+	wideSpace = `\t\n\f\r\p{Z}` + "\v\u0085"
 	flatSpace = `\t\p{Zs}`
 	lineEnds  = "\n\v\f\r\u0085\u2028\u2029"
 )
@@ -69,10 +71,26 @@ const (
 
 // posixClasses maps the name in [:name:] to its members.
 var posixClasses = map[string]string{
-	"alpha": `\p{L}\p{Nl}` + "\u24b6-\u24e9", "lower": `\p{Ll}`, "upper": `\p{Lu}`, "punct": `\p{P}`,
-	"digit": `\p{Nd}`, "xdigit": `\p{Nd}a-fA-F`,
-	"alnum": `\p{L}\p{Nl}\p{Nd}` + "\u24b6-\u24e9", "space": wideSpace + "\v\u0085", "blank": flatSpace, "cntrl": `\p{Cc}`,
+	"lower": `\p{Ll}` + setMembers(unicode.Other_Lowercase), "upper": `\p{Lu}` + setMembers(unicode.Other_Uppercase),
+	"alpha": alphabetic, "punct": `\p{P}`, "digit": `\p{Nd}`, "xdigit": `\p{Nd}a-fA-F`,
+	"alnum": alphabetic + `\p{Nd}`, "space": wideSpace, "blank": flatSpace, "cntrl": `\p{Cc}`,
 	"graph": `\p{L}\p{M}\p{N}\p{P}\p{S}\p{Cf}\p{Co}`, "print": `\p{L}\p{M}\p{N}\p{P}\p{S}\p{Zs}\p{Cf}\p{Co}`, "word": wideWord,
+}
+
+// alphabetic is Unicode's property of that name, which includes the vowel signs of Arabic and the Indic scripts.
+var alphabetic = `\p{L}\p{Nl}` + setMembers(unicode.Other_Alphabetic)
+
+// setMembers lists the ranges of a table that has no ASCII characters.
+func setMembers(table *unicode.RangeTable) string {
+	var ranges []rune
+	rangetable.Visit(table, func(r rune) {
+		if last := len(ranges) - 1; last > 0 && ranges[last] == r-1 {
+			ranges[last] = r
+		} else {
+			ranges = append(ranges, r, '-', r)
+		}
+	})
+	return string(ranges)
 }
 
 func errRegexpFeature(what string) error {
@@ -358,7 +376,7 @@ func (p *icuPattern) part(at, depth int) (members string, n int, err error) {
 		if !known {
 			class = `\p{` + propertyName(name) + "}"
 		}
-		if !p.wide && known {
+		if !p.wide && known && !strings.EqualFold(name, "punct") { // Go's includes the symbols
 			return rest[:end+2], end + 2, nil
 		}
 		if name != rest[2:end] {

@@ -39,13 +39,12 @@ const regexpTimeout = time.Second
 // pattern is a regular expression, compiled for the texts that it meets: see icuPattern.
 type pattern struct {
 	text, flags string
-	plain       engine            // for texts in ASCII
-	wide        engine            // for others
-	uniform     bool              // plain is right for all texts
-	atFront     bool              // there is no match but at the beginning of a text
-	full        engine            // the backtracking one, for what depends on more than the text from the search's start on
-	needed      *literalPrefilter // by what plain matches
-	size        int               // the number of instructions of plain
+	plain       engine // for texts in ASCII
+	wide        engine // for others
+	uniform     bool   // plain is right for all texts
+	atFront     bool   // there is no match but at the beginning of a text
+	full        engine // the backtracking one, for what depends on more than the text from the search's start on
+	size        int    // the number of instructions of plain
 	// runes and offsets are the buffers for a text of the backtracking engine.
 	runes   []rune
 	offsets []int
@@ -54,8 +53,9 @@ type pattern struct {
 
 // engine finds matches. Go's is linear in its input; what it does not know, look-around and back references, goes to the backtracking one.
 type engine struct {
-	fast *regexp.Regexp
-	slow *regexp2.Regexp
+	fast   *regexp.Regexp
+	slow   *regexp2.Regexp
+	needed *literalPrefilter // of fast; may be nil
 }
 
 func (e engine) missing() bool { return e.fast == nil && e.slow == nil }
@@ -83,7 +83,7 @@ func compilePattern(text, flags string, meter *workMeter) (*pattern, error) {
 		p.uniform = true
 	}
 	p.size, p.atFront = describeProgram(p.withFlags(plain))
-	p.needed = newLiteralPrefilter(p.withFlags(plain))
+	p.plain.needed = newLiteralPrefilter(p.withFlags(plain))
 	return p, nil
 }
 
@@ -153,6 +153,8 @@ func (p *pattern) engineFor(s []byte, from int) (engine, error) {
 	if p.backtrack || err != nil {
 		err = p.backtracking()
 		p.wide = p.full
+	} else if p.plain.needed != nil {
+		p.wide.needed = newLiteralPrefilter(p.withFlags(text))
 	}
 	return p.wide, err
 }
@@ -179,7 +181,7 @@ func (p *pattern) find(s []byte, from int) ([]int, error) {
 	if !p.meter.spend(len(s)) || !p.meter.reserveOnce(p.searchBytes(e, s)) { // each search may read all of s
 		return nil, p.meter.err
 	}
-	if e == p.plain && p.needed.excludes(s[from:]) {
+	if e.needed.excludes(s[from:]) {
 		return nil, nil
 	}
 	if e.fast != nil {
@@ -260,7 +262,7 @@ func (p *pattern) matches(s []byte) (bool, error) {
 		return false, err
 	}
 	if e.fast != nil && p.metered(s) == nil {
-		return (e != p.plain || !p.needed.excludes(s)) && p.meter.reserveOnce(p.searchBytes(e, s)) && e.fast.Match(s), nil
+		return !e.needed.excludes(s) && p.meter.reserveOnce(p.searchBytes(e, s)) && e.fast.Match(s), nil
 	}
 	at, err := p.find(s, 0)
 	return at != nil, err
@@ -315,7 +317,7 @@ func (r *regexpCall) pattern(f *frame, i int) (*pattern, error) {
 		return nil, err
 	}
 	if !f.ctx.Enabled(optimization.PatternSpecialization) {
-		p.needed, p.atFront = nil, false
+		p.plain.needed, p.atFront = nil, false
 	}
 	r.text, r.flags, r.last = append(r.text[:0], text...), append(r.flags[:0], match...), p
 	return p, nil
