@@ -87,6 +87,14 @@ var knownOfColumns = []knownOfSource{
 	}},
 	// MySQL adds the time of day of a literal or of NOW(). For a column with the same value, it returns NULL or adds the days too.
 	{"dates where a TIME is expected", func(d sourceDifference) bool { return d.has(``, `^(ADD|SUB)TIME\(.*, .*v_date`) }},
+	// MySQL's LAG loses a default that is a TIME beside a date.
+	{"values of subqueries and window functions", func(d sourceDifference) bool {
+		return d.has(``, `^LAG.*v_date.*v_time`) && d.oracle.Value == `"0000-00-00 00:00:00"`
+	}},
+	// Beside a number, MySQL compares the digits of a DATE with those of a DATETIME, so BETWEEN contradicts its own <=.
+	{"times beside other types", func(d sourceDifference) bool {
+		return d.hasBoth(``, `BETWEEN`, numericValue) && d.hasBoth(``, `v_date\b`, `v_datetime`)
+	}},
 	// MySQL finds no string that is equal in the collation but has another number of bytes.
 	{"LOCATE, INSTR, regular expressions", func(d sourceDifference) bool {
 		return d.has(``, `^(LOCATE|POSITION|INSTR|FIND_IN_SET)\(.*v_(text|bytes)`)
@@ -193,9 +201,11 @@ var knownOfSources = []knownOfSource{
 		return d.has(`parameter`, `\} - peers.v_year|peers.v_year - \{`) && d.onlyOracleFails() && !d.plain[0].Failed &&
 			strings.HasPrefix(d.ours.Value, `"-`)
 	}},
-	// A YEAR is signed in Scree, so a negative difference is no error.
+	// A YEAR is signed in Scree, so a negative difference is no error, and a product from 2^63 is one.
 	{"signedness of YEAR, BIT and hexadecimal literals", func(d sourceDifference) bool {
-		return d.has(`literal|text`, `^\{v_bit\} - peers.v_year`) && d.onlyOracleFails() && strings.HasPrefix(d.ours.Value, `"-`)
+		return d.has(`literal|text`, `^\{v_bit\} - peers.v_year`) && d.onlyOracleFails() &&
+			strings.HasPrefix(d.ours.Value, `"-`) ||
+			d.hasBoth(`view|VALUES`, `\{v_unsigned\}`, `\* peers.v_year|peers.v_year \*`) && d.ours.Failed
 	}},
 	// In a list that begins with a number, MySQL compares a word as 0, which then equals every other word.
 	{lostInPlace, func(d sourceDifference) bool {
