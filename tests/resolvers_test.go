@@ -28,7 +28,7 @@ var resolvers = map[string][]string{
 		// Implementations of bind.Schema and their helpers, which the resolver calls.
 		"session.Table", "session.current", "session.historicalTable", "planner.Table", "planner/materialize.Table", "directplan.Table",
 		// Cached plans compare the result with the definition that the resolver returned, and authorize their list again.
-		"planner.isCurrent", "session.bind",
+		"planner.isCurrent",
 		// A footprint only chooses locks and execution strategies. The statements of its programs are authorized when they run.
 		"exec/interpreter.AddTable", "exec/interpreter.addForeignKeys",
 		// DDL reads the current definition of a name that ddl.resolver has authorized.

@@ -63,7 +63,7 @@ func IndexCost(entries float64, covers bool) float64 {
 func LookupsCost(keys, rows, factor float64) float64 { return keys * (LookupCost + rows) * factor }
 
 const (
-	// cacheMissCost is what a lookup costs more on average, if one in three decompresses a block of rows.
+	// cacheMissCost is the average extra cost of a lookup, if one in three decompresses a block of rows.
 	cacheMissCost = 80
 	// cachedLookups is the number of keys that a transaction looks up in a join. Its rows are usually cached.
 	cachedLookups = 256
