@@ -68,13 +68,15 @@ func TestRoundTrips(t *testing.T) {
 
 // optimizationUses returns the counters of optimizationUse, summed over the nodes.
 func (c *nodeCluster) optimizationUses() []float64 {
-	sums := make([]float64, 9)
+	sums := make([]float64, 8)
 	for node := range 3 {
 		resp, err := http.Get("http://" + c.addr(10080, node) + "/metrics")
 		require.NoError(c.t, err)
 		text, err := io.ReadAll(resp.Body)
 		require.NoError(c.t, errors.Join(err, resp.Body.Close()))
-		for i, line := range optimizationUse.FindAllString(string(text), -1) {
+		const removed = `scree_txn_optimizations_total{type="native_lock"} 0` // a released series
+		require.Contains(c.t, string(text), removed)
+		for i, line := range optimizationUse.FindAllString(strings.Replace(string(text), removed, "", 1), -1) {
 			n, err := strconv.ParseFloat(strings.Fields(line)[1], 64)
 			require.NoError(c.t, err)
 			sums[i] += n
