@@ -206,20 +206,21 @@ func bindDivideDecimal(f *frame) (kernel, error) {
 	if !ok || f.expr.FieldType.Decimal < 0 || !f.ctx.Enabled(optimization.NarrowDecimals) {
 		return eachRow(divideDecimal), nil
 	}
-	var xs, ys, zs []int64
 	return func(f *frame, rows rowset) error {
-		xs, ys = f.a[0].gatherWords(rows, xs), f.a[1].gatherWords(rows, ys)
-		zs = q.ofShort(xs, ys, zs)
-		f.out.scatterWords(rows, zs)
-		for k, z := range zs {
-			if z != noWord {
-				continue
+		a, b := f.a[0], f.a[1]
+		for k := range rows.len() {
+			i := rows.at(k)
+			x, okX := a.word(i)
+			y, okY := b.word(i)
+			if okX && okY && y != 0 {
+				if z, ok := q.of(x, y); ok {
+					f.out.setWord(i, z)
+					continue
+				}
+				if f.out.setWide(i, widen128(q.ofLong(x, y))) {
+					continue
+				}
 			}
-			i, x, y := rows.at(k), xs[k], ys[k]
-			if x != noWord && y != noWord && y != 0 && f.out.setWide(i, widen128(q.ofLong(x, y))) {
-				continue
-			}
-			f.out.setWord(i, 0) // it may become NULL
 			if err := divideDecimal(f, i); err != nil {
 				return err
 			}

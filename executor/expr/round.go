@@ -68,16 +68,13 @@ func roundNarrow(f *frame, mode roundMode, digits int, limit uint64, row rowFn) 
 	}
 	r := newRounding(uint64(pow10(dropped)), mode)
 	r.factor, r.limit = pow10(added), limit/uint64(pow10(added))
-	var words []int64
 	return func(f *frame, rows rowset) error {
-		words = f.a[0].gatherWords(rows, words)
-		r.roundAll(words)
-		f.out.scatterWords(rows, words)
-		for k, z := range words {
-			if z != noWord {
-				continue
-			}
-			if err := row(f, rows.at(k)); err != nil {
+		for k := range rows.len() {
+			i := rows.at(k)
+			x, fits := f.a[0].word(i)
+			if z, ok := r.round(x); fits && ok {
+				f.out.setWord(i, z)
+			} else if err := row(f, i); err != nil {
 				return err
 			}
 		}
