@@ -226,7 +226,7 @@ type peers struct {
 	chosen  bool // one of the operands is returned, and they are not compared
 	// lossless: a value that the shared type does not hold keeps its own.
 	lossless bool
-	// firstCollates: the collations of the operands are not merged.
+	// firstCollates: only the first typed operand determines the collation.
 	firstCollates bool
 	// bounds: the operands are those of a BETWEEN, which compares texts beside a date as dates.
 	bounds  bool
@@ -262,11 +262,13 @@ func (p *peers) finish() (err error) {
 	}
 	at := place{ft: ft, operand: p.numeric, result: p.chosen}
 	if len(p.typed) > 1 && scalar.EvalOf(ft) == scalar.EvalString && !column.IsVector(ft) && !column.IsGeometry(ft) {
-		at.ft = p.c.b.TextType(scalar.DisplayLen(ft), p.typed...)
+		collating := p.typed
+		if p.firstCollates {
+			collating = collating[:1]
+		}
+		at.ft = p.c.b.TextType(scalar.DisplayLen(ft), collating...)
 		if first := p.typed[0].Type; scalar.EvalOf(first) != scalar.EvalString {
 			at.preferred, at.amongStrings = first, true
-		} else if p.firstCollates {
-			at.ft = p.c.b.TextType(scalar.DisplayLen(ft), p.typed[0])
 		}
 		isNumber := func(e *scalar.Expr) bool { return scalar.IsNumeric(e.Type) }
 		if p.bounds && scalar.EvalOf(p.typed[0].Type) == scalar.EvalTime && !slices.ContainsFunc(p.typed, isNumber) {
