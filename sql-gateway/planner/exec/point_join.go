@@ -77,8 +77,7 @@ func (j *pointJoinOp) innerRow(ctx context.Context) ([]arrow.Array, error) {
 func (j *pointJoinOp) Fields() []*tipb.FieldType { return j.of.fields }
 func (j *pointJoinOp) Close() error              { return errors.Join(j.Operator.Close(), j.of.outer.Close()) }
 
-// plainKey are the types whose values a value of the same kind equals just when their keys are equal: not YEAR, to which
-// 24 is 2024.
+// plainKey reports whether values of a type are equal exactly if their encoded keys are. YEAR is no such type: 24 equals 2024.
 func plainKey(ft *tipb.FieldType) bool {
 	switch scalar.EvalOf(ft) {
 	case scalar.EvalInt:
