@@ -271,7 +271,7 @@ duckdb: ## DuckDB's command-line program from conda-forge, for tests and benchma
 duckdb-driver: ## build bin/duckdb-driver, with which `make bench-long` compares changing data (needs a C compiler)
 	cd tools/duckdb && CGO_ENABLED=1 $(GO) build -o ../../bin/duckdb-driver .
 
-tpcds: ## fetch and build the generators of TPC-DS, which `make bench` runs (needs git, a C compiler and yacc)
+tpcds: ## fetch and build the generators of TPC-DS, which `make bench` runs (needs git, a C compiler, lex and yacc)
 	test -d bin/tpcds-kit || git clone --depth 1 $(TPCDS_KIT) bin/tpcds-kit
 	$(MAKE) -C bin/tpcds-kit/tools dsdgen dsqgen CFLAGS="-O2 -fcommon -w -DLINUX -D_FILE_OFFSET_BITS=64 -D_LARGEFILE_SOURCE"
 
