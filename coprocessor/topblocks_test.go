@@ -48,4 +48,9 @@ func TestTopNSkipsBlocks(t *testing.T) {
 	mayFail := function(tipb.ScalarFuncSig_LTInt, intType,
 		function(tipb.ScalarFuncSig_PlusInt, intType, columnRef(1), intConst(1)), intConst(10*rows))
 	require.Zero(t, first(true, false, mayFail))
+	either := func(a, b *tipb.Expr) *tipb.Expr {
+		return function(tipb.ScalarFuncSig_LogicalOr, intType, a, function(tipb.ScalarFuncSig_UnaryNotInt, intType, b))
+	}
+	require.Greater(t, first(true, false, either(plain, plain)), uint64(most))
+	require.Zero(t, first(true, false, either(plain, mayFail)))
 }

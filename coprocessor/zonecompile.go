@@ -1,6 +1,7 @@
 package coprocessor
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -31,17 +32,23 @@ func conjuncts(list []*tipb.Expr, depth int) (out []*tipb.Expr) {
 	return out
 }
 
-// isPlain tells conditions that cannot fail, whatever the rows: comparisons of columns and constants, also with lists, and with NULL.
+// isPlain reports whether a condition can neither fail nor warn, whatever the rows. Such conditions are comparisons, IN, IS NULL and
+// LIKE of columns and constants, and their combinations by AND, OR and NOT.
 func isPlain(e *tipb.Expr) bool {
-	for _, arg := range e.GetChildren() {
-		if arg.GetTp() == tipb.ExprType_ScalarFunc {
-			return false
-		}
+	if e.GetTp() != tipb.ExprType_ScalarFunc {
+		return false
 	}
-	unequal := e.GetSig() - tipb.ScalarFuncSig_NEInt
-	_, ok := comparisons[e.GetSig()]
-	ok = ok || unequal >= 0 && int(unequal) < len(zoneLetters) || memberships[e.GetSig()] != 0 || nullTests[e.GetSig()]
-	return e.GetTp() == tipb.ExprType_ScalarFunc && ok
+	switch e.Sig {
+	case tipb.ScalarFuncSig_LogicalAnd, tipb.ScalarFuncSig_LogicalOr, tipb.ScalarFuncSig_UnaryNotInt:
+		return !slices.ContainsFunc(e.Children, func(arg *tipb.Expr) bool { return !isPlain(arg) })
+	}
+	if slices.ContainsFunc(e.Children, func(arg *tipb.Expr) bool { return arg.GetTp() == tipb.ExprType_ScalarFunc }) {
+		return false
+	}
+	unequal := e.Sig - tipb.ScalarFuncSig_NEInt
+	_, compares := comparisons[e.Sig]
+	return compares || unequal >= 0 && int(unequal) < len(zoneLetters) || memberships[e.Sig] != 0 || nullTests[e.Sig] ||
+		e.Sig == tipb.ScalarFuncSig_LikeSig
 }
 
 // runsFirst tells whether expr.Filter runs a comparison before all that could fail.
