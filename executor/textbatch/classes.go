@@ -15,6 +15,8 @@ import (
 type classes struct {
 	coll    value.Collator
 	members []uint64 // ascending; the class of a character, with the character in the low 16 bits
+	// tags has the tagOf of each character's class.
+	tags [1 << 16]uint16
 }
 
 // allClasses maps collators with prefix keys to *classes.
@@ -27,7 +29,8 @@ func classesOf(coll value.Collator) *classes {
 	c, scratch := &classes{coll: coll, members: make([]uint64, 0, math.MaxUint16)}, make([]byte, 0, 256)
 	for r := range rune(math.MaxUint16 + 1) {
 		if utf8.ValidRune(r) {
-			c.members = append(c.members, c.of(r, scratch)|uint64(r))
+			class := c.of(r, scratch)
+			c.members, c.tags[r] = append(c.members, class|uint64(r)), tagOf(class)
 		}
 	}
 	slices.Sort(c.members)
@@ -40,6 +43,8 @@ func (c *classes) of(r rune, scratch []byte) uint64 {
 	text := append(utf8.AppendRune(scratch, r), '0') // a trailing space may have no key
 	return xxh3.Hash(c.coll.AppendKey(text[len(text):], text)) &^ math.MaxUint16
 }
+
+func tagOf(class uint64) uint16 { return uint16(class >> 48) }
 
 // scanners returns one for each of the longest sequences of characters of literal that a classPattern can hold. It omits the
 // characters that equal an invalid byte.
@@ -75,6 +80,9 @@ type classPattern struct {
 	lead, middle, last nibbles
 	// begins is all ones for the first stage in use. The pattern ends with the last stage.
 	begins [patternChars]uint32
+
+	classes *classes
+	run     []uint64 // the class of each stage in use
 }
 
 type nibbles struct{ low, high [16]byte }
@@ -85,7 +93,7 @@ func (n *nibbles) add(b, bit byte) {
 }
 
 func (c *classes) pattern(run []uint64) *classPattern {
-	p, unused := new(classPattern), patternChars-len(run)
+	p, unused := &classPattern{classes: c, run: run}, patternChars-len(run)
 	p.begins[unused] = math.MaxUint32
 	for nibble := range byte(16) { // any byte may follow a character of one
 		p.second.add(nibble<<4|nibble, 0xf0)
@@ -121,10 +129,32 @@ func (p *classPattern) next(text []byte, from int) int {
 		if n <= 0 {
 			return from
 		}
-		at := skipClasses(&text[from], n, p)
-		if at < searchBytes {
+		switch at := skipClasses(&text[from], n, p); {
+		case at == searchBytes:
+			from += at - overlap
+		case at == n*chunkBytes:
 			return from + at
+		default:
+			start, rejected := p.rejects(text[from:], at)
+			if !rejected {
+				return from + at
+			}
+			from += start + 1
 		}
-		from += at - overlap
 	}
+}
+
+// rejects reports whether the candidate whose last character begins at last is a false positive, and if so where it starts. The
+// nibbles of a class also combine to other characters, which in Cyrillic are common letters.
+func (p *classPattern) rejects(text []byte, last int) (start int, rejected bool) {
+	_, size := utf8.DecodeRune(text[last:])
+	start = last + size
+	for _, class := range slices.Backward(p.run) {
+		r, size := utf8.DecodeLastRune(text[:start])
+		if r == utf8.RuneError || r > math.MaxUint16 {
+			return 0, false
+		}
+		start, rejected = start-size, rejected || p.classes.tags[r] != tagOf(class)
+	}
+	return start, rejected
 }

@@ -172,6 +172,20 @@ func TestSearchAtAllOffsets(t *testing.T) {
 	}
 }
 
+// The nibbles of the letters that equal е and и also form б, р and н.
+func TestSearchRejectsMixedNibbles(t *testing.T) {
+	s := NewSearch(tableOf(t, 255).coll, []byte("еи"))
+	require.Equal(t, simd.Accelerated(), s != nil)
+	offsets, data := []int32{0}, []byte(nil)
+	for _, text := range []string{"бн", "ррЁИ", "рнрн", "еѝ", strings.Repeat("-", 200)} {
+		data = append(data, text...)
+		offsets = append(offsets, int32(len(data)))
+	}
+	if s != nil {
+		require.Equal(t, []int32{1, 3, 4}, s.Filter([]int32{0, 1, 2, 3, 4}, offsets, data), "the end of the text is a candidate")
+	}
+}
+
 func BenchmarkKeys(b *testing.B) {
 	table := tableOf(b, 255)
 	for _, alphabet := range alphabets {
