@@ -45,7 +45,7 @@ func (t *collatedTable) encode(keys *batchKeys) *batchKeys {
 		}
 		ends[i] = len(data)
 	}
-	t.keys = byteKeys{data, ends}
+	t.keys = byteKeys{data: data, ends: ends}
 	return &batchKeys{rows: keys.rows, bytes: &t.keys}
 }
 

@@ -651,8 +651,16 @@ func (t *byteTable) finder() finder {
 // byteKeys are serialized keys of a batch: per column a byte 1 and the value, or a byte 0 for NULL; strings as sort keys
 // after their length. No key is a prefix of another.
 type byteKeys struct {
-	data []byte
-	ends []int
+	data  []byte
+	ends  []int
+	texts []collatedColumn // by column, during encode
+}
+
+// collatedColumn is a column of a batch with its sort keys.
+type collatedColumn struct {
+	keys    *textbatch.Keys
+	offsets []int32
+	valid   []byte
 }
 
 func (k *byteKeys) at(i int) []byte {
@@ -665,19 +673,25 @@ func (k *byteKeys) at(i int) []byte {
 
 func (k *byteKeys) encode(cols []keyColumn, in []arrow.Array, rows int) {
 	k.data, k.ends = k.data[:0], k.ends[:0]
-	if a, ok := in[0].(*array.Binary); ok && len(cols) == 1 && a.NullN() == 0 {
-		switch c := &cols[0]; {
-		case c.text != nil:
-			k.encodeCollated(a, c.text)
-			return
-		case c.coll == nil || c.trimmed:
-			k.encodeStrings(a, c.trimmed)
-			return
+	if a, ok := in[0].(*array.Binary); ok && len(cols) == 1 && a.NullN() == 0 && (cols[0].coll == nil || cols[0].trimmed) {
+		k.encodeStrings(a, cols[0].trimmed)
+		return
+	}
+	k.texts = resize(k.texts, len(cols))
+	defer clear(k.texts)
+	for c := range cols {
+		if a, ok := in[c].(*array.Binary); ok && cols[c].text != nil {
+			k.texts[c] = collatedColumn{cols[c].text.Keys(a.ValueBytes()), a.ValueOffsets(), column.NullBits(a)}
+			defer k.texts[c].keys.Release()
 		}
 	}
 	for i := range rows {
 		for c := range cols {
-			k.data = cols[c].appendKey(k.data, in[c], i)
+			if t := &k.texts[c]; t.keys != nil && column.IsValid(t.valid, i) {
+				k.appendString(t.keys.Of(t.offsets[i]-t.offsets[0], t.offsets[i+1]-t.offsets[0]))
+			} else {
+				k.data = cols[c].appendKey(k.data, in[c], i)
+			}
 		}
 		k.ends = append(k.ends, len(k.data))
 	}
@@ -693,21 +707,12 @@ func (k *byteKeys) encodeStrings(a *array.Binary, trim bool) {
 			v = value.TrimSpaces(v)
 		}
 		k.appendString(v)
-	}
-}
-
-// encodeCollated is encodeStrings for sort keys.
-func (k *byteKeys) encodeCollated(a *array.Binary, t *textbatch.Table) {
-	keys, offsets := t.Keys(a.ValueBytes()), a.ValueOffsets()
-	defer keys.Release()
-	for i := range a.Len() {
-		k.appendString(keys.Of(offsets[i]-offsets[0], offsets[i+1]-offsets[0]))
+		k.ends = append(k.ends, len(k.data))
 	}
 }
 
 func (k *byteKeys) appendString(v []byte) {
 	k.data = append(binary.LittleEndian.AppendUint32(append(k.data, 1), uint32(len(v))), v...)
-	k.ends = append(k.ends, len(k.data))
 }
 
 func (c *keyColumn) appendKey(dst []byte, a arrow.Array, row int) []byte {
