@@ -165,13 +165,13 @@ func (tg *target) indexEntry(ix *index, r []datum.Datum, handle []byte) (e Entry
 }
 
 // restoredData is a small row with what the sort keys of strings do not give back, see row.Encoder.AppendRestored. It is nil where nothing is
-// lost.
+// lost, and valid until the next call.
 func (tg *target) restoredData(ix *index, r []datum.Datum) ([]byte, error) {
 	if !ix.restored {
 		return nil, nil
 	}
 	tg.scratch.Reset()
-	var done []int
+	done := make([]int, 0, 8)
 	add := func(col int) {
 		if !slices.Contains(done, col) && tg.restore(tg.fields[col], r[col]) {
 			done = append(done, col)
@@ -190,7 +190,9 @@ func (tg *target) restoredData(ix *index, r []datum.Datum) ([]byte, error) {
 	if len(done) == 0 {
 		return nil, nil
 	}
-	return tg.scratch.Encode(nil)
+	var err error
+	tg.restored, err = tg.scratch.Encode(tg.restored[:0])
+	return tg.restored, err
 }
 
 // restore adds what a sort key loses of a value to the restored data, and reports whether that is anything.

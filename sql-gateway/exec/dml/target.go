@@ -22,6 +22,7 @@ type target struct {
 	work       *workspace       // never nil
 	enc        *row.Encoder     // nil until it is needed
 	scratch    row.Encoder      // for restored data
+	restored   []byte           // the last result of restoredData
 	prefix     []byte           // of record keys there
 	partitions *partitionRouter // nil: all keys have the table's id
 	reader     *rowReader
