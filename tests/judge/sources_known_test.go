@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"math"
 	"math/big"
 	"strings"
 )
@@ -63,15 +64,31 @@ func (d sourceDifference) dateAsTime() bool {
 	return d.has(`parameter`, `^((ADD|SUB)TIME|TIME_TO_SEC)\(\{v_date`) || d.hasBoth(`parameter`, `\{v_date`, `peers.v_time`)
 }
 
-const lostInPlace = "a parameter that its place cannot hold"
+// followsFromSignedYear reports whether the servers agree except for the range of their integers. A YEAR is signed in Scree, and
+// unsigned in MySQL. So only Scree has negative results, only MySQL has those from 2^63, and either may choose a decimal.
+func (d sourceDifference) followsFromSignedYear() bool {
+	ours, oracle := numberIn(d.ours.Value), numberIn(d.oracle.Value)
+	switch {
+	case !d.has(``, `v_year`):
+		return false
+	case d.onlyOracleFails():
+		return ours != nil && ours.Sign() < 0
+	case d.ours.Failed:
+		return oracle != nil && oracle.Cmp(new(big.Rat).SetInt64(math.MaxInt64)) > 0
+	}
+	return d.sameValue() && d.ours.isExact() && d.oracle.isExact()
+}
+
+const (
+	lostInPlace = "a parameter that its place cannot hold"
+	signedYear  = "signedness of YEAR, BIT and hexadecimal literals"
+)
 
 // knownOfColumns are the differences of values and types if all arguments are columns.
 var knownOfColumns = []knownOfSource{
 	{"BIT and hexadecimal literals as strings", func(d sourceDifference) bool { return d.has(``, `v_bit`) }},
 	{"YEAR outside arithmetic", func(d sourceDifference) bool { return d.hasBoth(``, `v_year`, timeFunction+`|^NULLIF`) }},
-	{"signedness of YEAR, BIT and hexadecimal literals", func(d sourceDifference) bool {
-		return d.has(``, `v_year`) && (d.ours.Failed || d.oracle.Failed || d.sameValue())
-	}},
+	{signedYear, sourceDifference.followsFromSignedYear},
 	{"arguments that MySQL refuses", func(d sourceDifference) bool { return d.has(``, `v_bytes|JSON`) && d.onlyOracleFails() }},
 	{"binary strings in JSON", func(d sourceDifference) bool { return d.has(``, `v_bytes\} AS JSON`) }},
 	{"types of numeric results", func(d sourceDifference) bool {
@@ -158,10 +175,7 @@ var knownOfSources = []knownOfSource{
 	{"digits of parameters and user variables", func(d sourceDifference) bool {
 		return d.hasBoth(`parameter`, temporalValue, ` [-+*%] |MOD`) && d.sameValue() && d.ours.isExact() && d.oracle.isExact()
 	}},
-	// MySQL's type for a YEAR beside a BIT is an integer, as both are unsigned.
-	{"signedness of YEAR, BIT and hexadecimal literals", func(d sourceDifference) bool {
-		return d.has(``, `v_year`) && d.sameValue() && d.ours.isExact() && d.oracle.isExact()
-	}},
+	{signedYear, sourceDifference.followsFromSignedYear},
 	// Beside a YEAR or BIT, MySQL drops what these types cannot hold. In a bit operation with a DOUBLE, it drops an integer's
 	// digits. Its NULLIF returns a text as 0 after comparing it with a number.
 	{lostInPlace, func(d sourceDifference) bool {
@@ -195,17 +209,6 @@ var knownOfSources = []knownOfSource{
 	{lostInPlace, func(d sourceDifference) bool {
 		return d.hasBoth(`text|blob`, `^TIMEDIFF.*\{v_date`, `peers.`+numericValue) && d.ours.Value == "" &&
 			(d.asColumn() || re(`^"-?00:20:(19|20)`).MatchString(d.oracle.Value))
-	}},
-	// MySQL subtracts a YEAR from a text as a DOUBLE, but makes the same text in a parameter unsigned and fails.
-	{"signedness of YEAR, BIT and hexadecimal literals", func(d sourceDifference) bool {
-		return d.has(`parameter`, `\} - peers.v_year|peers.v_year - \{`) && d.onlyOracleFails() && !d.plain[0].Failed &&
-			strings.HasPrefix(d.ours.Value, `"-`)
-	}},
-	// A YEAR is signed in Scree, so a negative difference is no error, and a product from 2^63 is one.
-	{"signedness of YEAR, BIT and hexadecimal literals", func(d sourceDifference) bool {
-		return d.has(`literal|text`, `^\{v_bit\} - peers.v_year`) && d.onlyOracleFails() &&
-			strings.HasPrefix(d.ours.Value, `"-`) ||
-			d.hasBoth(`view|VALUES`, `\{v_unsigned\}`, `\* peers.v_year|peers.v_year \*`) && d.ours.Failed
 	}},
 	// In a list that begins with a number, MySQL compares a word as 0, which then equals every other word.
 	{lostInPlace, func(d sourceDifference) bool {
