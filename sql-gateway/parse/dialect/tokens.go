@@ -9,6 +9,9 @@ func (r *rewriter) operandEnd(i int) int {
 	for r.Match(end, "-|+|~|!|binary") {
 		end++
 	}
+	if isIntroducer(r.At(end).Token, r.At(end+1).Token) {
+		return end + 2
+	}
 	if r.Word(end) != "(" {
 		for end++; r.Word(end) == "."; {
 			end += 2
