@@ -50,6 +50,7 @@ const (
 	fromChoiceOfBlob                       // a function such as COALESCE that may return a TEXT or BLOB column
 	fromGroupConcat                        // GROUP_CONCAT itself
 	fromRoutineVariable                    // also NEW and OLD
+	fromIntegerSubquery                    // a scalar subquery that returns an integer, YEAR or BIT
 	fromNullVariable                       // a user variable that has held only the literal NULL
 	fromUnknownValue                       // a user variable that was never set, or a parameter that is NULL
 )
@@ -63,6 +64,10 @@ func (q *selectBuilder) sourceOf(it *selectItem) valueSource {
 	case *ast.AggregateFuncExpr:
 		if ast.NewCIStr(n.F).L == ast.AggFuncGroupConcat {
 			return fromGroupConcat
+		}
+	case *ast.SubqueryExpr:
+		if scalar.EvalOf(e.Type) == scalar.EvalInt && e.Type.Tp != column.TypeNull {
+			return fromIntegerSubquery
 		}
 	case *ast.VariableExpr:
 		if !n.IsSystem && n.Value == nil && e.IsNull() {
@@ -148,7 +153,7 @@ func newColumnType(from *tipb.FieldType, source valueSource) *tipb.FieldType {
 		if from.Tp == column.TypeTiny || from.Tp == column.TypeShort || from.Tp == column.TypeInt24 {
 			from = undeclaredNumber(from)
 		}
-	case fromRoutineVariable:
+	case fromRoutineVariable, fromIntegerSubquery:
 		from = undeclaredNumber(from)
 	}
 	if !isPlainString(from) || source == fromGroupConcat || source == fromColumn && from.Tp != column.TypeVarString {

@@ -204,5 +204,8 @@ func (b *Builder) family(name string, sigs sigFamily, a []*Expr) (*Expr, error) 
 	if sig == 0 {
 		return nil, sqlerr.NotSupported("%s of this type", name)
 	}
+	if sigs == coalesceSigs && b.InMySQLMode() && slices.ContainsFunc(a, func(e *Expr) bool { return NotNull(e.Type) }) {
+		ft = WithFlag(ft, column.FlagNotNull, 0)
+	}
 	return b.Call(sig, name, ft, a...)
 }

@@ -104,6 +104,9 @@ func (b *Builder) castGeometry(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	if EvalOf(ft) != EvalJSON {
 		return nil, sqlerr.New(mysql.ErrWrongArguments, "a function or operator: a geometry is not a number or a time")
 	}
+	if b.InMySQLMode() { // MySQL 8.4 omits the reference system
+		return b.spatialCall("st_asgeojson", []*Expr{e})
+	}
 	return b.spatialCall("st_asgeojson", []*Expr{e, IntConst(math.MaxInt32), IntConst(spatial.WithLongCRS)})
 }
 

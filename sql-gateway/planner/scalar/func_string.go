@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -206,8 +207,30 @@ func weightString(b *Builder, name string, a []*Expr) (*Expr, error) {
 				return nil, err
 			}
 		}
+		if b.InMySQLMode() {
+			var err error
+			if args, err = b.withoutSpacePadding(args[0], a[2], args[0] != text); err != nil {
+				return nil, err
+			}
+		}
 	}
 	return b.Call(expr.SigWeightString, name, BinaryType(maxBlobLen), args...)
+}
+
+// withoutSpacePadding returns the arguments of expr.SigWeightString for a length. That signature always pads with spaces. MySQL pads
+// AS BINARY(n) with zeros, and does not pad in a NO PAD collation.
+func (b *Builder) withoutSpacePadding(text, length *Expr, asBinary bool) ([]*Expr, error) {
+	c, err := value.CollatorByID(text.Type.Collate)
+	switch {
+	case err != nil:
+	case asBinary:
+		text, err = b.Function("rpad", []*Expr{text, length, Const(datum.NewBytes([]byte{0}), BinaryType(1))})
+	case c.PadSpace():
+		return []*Expr{text, length}, nil
+	default:
+		text, err = b.Function("left", []*Expr{text, length})
+	}
+	return []*Expr{text}, err
 }
 
 // format is FORMAT(number, digits[, locale]).
