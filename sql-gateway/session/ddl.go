@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
@@ -76,10 +77,10 @@ func (c schemaChange) Warn(w schema.Warning) { c.s.warnOf(w) }
 func (c schemaChange) SetDB(name string) { c.s.setDB(name) }
 
 // Plan implements ddl.Session. What planning warns of is left to those who run the query.
-func (c schemaChange) Plan(query ast.ResultSetNode, star func(*ast.WildCardField, []*ast.ColumnName)) (*planner.Plan, error) {
+func (c schemaChange) Plan(query ast.ResultSetNode, view *bind.ViewNames) (*planner.Plan, error) {
 	e := c.s.newExecution(c.ctx, c.statement, c.m, nil, 1)
 	with := e.planContext()
-	with.Star, with.DeclaresColumns = star, star == nil && c.s.vars.Compatibility() == compat.MySQL
+	with.NewView, with.DeclaresColumns = view, view == nil && c.s.vars.Compatibility() == compat.MySQL
 	p, err := e.optimize(with, query)
 	if err != nil {
 		return nil, cmp.Or(e.variableErr, err)

@@ -60,8 +60,8 @@ type Session interface {
 	SetDB(name string)
 	// OnRetry records how to undo the statement, in case it belongs to a trigger or function whose caller is retried.
 	OnRetry(undo func(context.Context) error)
-	// Plan plans a query. If star is not nil, Plan calls it with the columns that each wildcard expands to.
-	Plan(query ast.ResultSetNode, star func(star *ast.WildCardField, columns []*ast.ColumnName)) (*planner.Plan, error)
+	// Plan plans a query. view is nil unless the query defines a view.
+	Plan(query ast.ResultSetNode, view *bind.ViewNames) (*planner.Plan, error)
 	// Insert runs an INSERT ... SELECT as part of the statement.
 	Insert(i Insert) (wire.OK, error)
 	// Eval evaluates a constant expression. Timestamp evaluates one as a point in time and returns its TSO timestamp.

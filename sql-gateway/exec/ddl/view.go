@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/auth"
@@ -88,7 +87,7 @@ func withOptionsOf(old *schema.View, stmt dialect.CreateViewStmt) *dialect.Creat
 
 // defineView plans the query of a view, to check it and to learn its columns. These are described as those of a table that is made
 // from the query. The definition names all of them, because a name that is the text of an expression may change when that is printed.
-// Stars are replaced by the present columns: the view does not change with its tables.
+// The names in the query are pinned, so the view does not change with its tables.
 func (s *Statement) defineView(stmt *dialect.CreateViewStmt) (columns []*schema.Column, def *schema.View, err error) {
 	query, ok := stmt.Select.(ast.ResultSetNode)
 	if !ok {
@@ -97,8 +96,8 @@ func (s *Statement) defineView(stmt *dialect.CreateViewStmt) (columns []*schema.
 	if err := bind.CheckViewQuery(query); err != nil {
 		return nil, nil, err
 	}
-	stars := make(starColumns)
-	p, err := s.Plan(query, func(star *ast.WildCardField, columns []*ast.ColumnName) { stars[star] = columns })
+	names := bind.NewViewNames()
+	p, err := s.Plan(query, names)
 	s.Txn.Rollback() // planning has locked the tables against DDL
 	if err != nil {
 		return nil, nil, err
@@ -118,7 +117,7 @@ func (s *Statement) defineView(stmt *dialect.CreateViewStmt) (columns []*schema.
 		}
 		def.Columns = append(def.Columns, c.Name)
 	}
-	astutil.Each(query, stars.expand)
+	names.Pin(query)
 	def.Select, err = dialect.PrintQuery(query, s.DB)
 	return columns, def, cmp.Or(err, checkDistinct(columns))
 }
@@ -155,34 +154,4 @@ func (s *Statement) viewOptions(stmt *dialect.CreateViewStmt) *schema.View {
 		}
 	}
 	return def
-}
-
-// starColumns are the columns that stars stand for.
-type starColumns map[*ast.WildCardField][]*ast.ColumnName
-
-// expand replaces the stars of a select list, and names its expressions by their original text.
-func (s starColumns) expand(list *ast.FieldList) {
-	var fields []*ast.SelectField
-	for _, f := range list.Fields {
-		if f.WildCard == nil {
-			nameField(f)
-			fields = append(fields, f)
-		}
-		for _, name := range s[f.WildCard] {
-			fields = append(fields, &ast.SelectField{Expr: &ast.ColumnNameExpr{Name: name}})
-		}
-	}
-	list.Fields = fields
-}
-
-// nameField gives an alias to an expression without one. Columns and texts have the same name however they are written.
-func nameField(f *ast.SelectField) {
-	expr := astutil.Unparen(f.Expr)
-	v, constant := expr.(ast.ValueExpr)
-	if _, column := expr.(*ast.ColumnNameExpr); column || constant && v.GetType().EvalType().IsStringKind() {
-		return
-	}
-	if f.AsName.O == "" {
-		f.AsName = ast.NewCIStr(strings.TrimSpace(f.Text()))
-	}
 }

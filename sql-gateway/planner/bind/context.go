@@ -67,8 +67,8 @@ type Context struct {
 	IsPrivate func(db, name string) bool
 	// Shows, if not nil, reports whether the user may know of a table's column.
 	Shows func(db, table, column string) bool
-	// Star, if not nil, is told which columns each star in a select list stands for. It is set to create a view.
-	Star func(*ast.WildCardField, []*ast.ColumnName)
+	// NewView is nil unless the statement is the query of a view that is being created.
+	NewView *ViewNames
 	// Views, if not nil, knows the materialized views. Otherwise they are read like ordinary views.
 	Views Views
 	// Outline, if not nil, replaces the hints about indexes and joins.

@@ -158,7 +158,7 @@ func (b *builder) namedTable(tn *ast.TableName, alias string, sc *scope) (logica
 	if err != nil {
 		return nil, nil, err
 	}
-	if guard.Use.Private && b.ctx.Star != nil { // a view is being defined
+	if guard.Use.Private && b.ctx.NewView != nil { // a view is being defined
 		return nil, nil, sqlerr.New(mysql.ErrViewSelectTmptable, tn.Name.O)
 	}
 	t := guard.Table
@@ -315,6 +315,7 @@ func (b *builder) join(j *ast.Join, sc *scope) (logical.Node, []*name, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	b.ctx.NewView.recordJoin(j, using)
 	for _, u := range using {
 		for _, side := range u {
 			if err := b.useColumn(side, account.Select, privilege.Named); err != nil {

@@ -147,6 +147,7 @@ func (c *clause) tableColumn(cn *ast.ColumnName) (src *source, offset int, err e
 	if nm == nil {
 		return nil, 0, c.unknownColumn(cn)
 	}
+	c.b.ctx.NewView.recordColumn(cn, c.scope, nm)
 	for _, src := range c.scope.sources {
 		if src.scan == nil {
 			continue

@@ -23,7 +23,7 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 			return e, err
 		}
 	}
-	var unselected *scalar.Expr
+	var unselected *name
 	for s, own := c.scope, true; s != nil; s, own = s.parent, false {
 		n, ambiguous := c.b.findColumn(s, cn, c.where, account.Select)
 		if ambiguous != nil && errorCode(ambiguous) != mysql.ErrNonUniq {
@@ -35,9 +35,10 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 		}
 		switch {
 		case n != nil && own && having:
-			unselected = scalar.Ref(n.col)
+			unselected = n
 			continue
 		case n != nil:
+			c.b.ctx.NewView.recordColumn(cn, s, n)
 			if !own && s.owner != nil {
 				return scalar.Ref(s.owner.useInside(n.col)), nil
 			}
@@ -65,7 +66,8 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 		}
 	}
 	if unselected != nil {
-		return unselected, nil
+		c.b.ctx.NewView.recordColumn(cn, c.scope, unselected)
+		return scalar.Ref(unselected.col), nil
 	}
 	return nil, c.unknownColumn(cn)
 }
@@ -89,6 +91,7 @@ func (c *clause) selected(cn *ast.ColumnName, having bool) (*scalar.Expr, error)
 	}
 	if n, err := c.b.findColumn(c.scope, cn, c.where, account.Select); n != nil && err == nil && c.group != nil {
 		if key := scalar.Ref(n.col); c.group.byKey[key.Key()] != nil {
+			c.b.ctx.NewView.recordColumn(cn, c.scope, n)
 			return key, nil
 		}
 	}

@@ -171,7 +171,7 @@ func (q *selectBuilder) expand() error {
 // inViewDefinition reports whether the query of a view is being bound, to read or to create the view. There the text of an
 // expression is its alias, however long it is.
 func (b *builder) inViewDefinition() bool {
-	return b.viewQuery != nil || b.Materializing || b.ctx.Star != nil
+	return b.viewQuery != nil || b.Materializing || b.ctx.NewView != nil
 }
 
 // Limits of a result's columns, as many as the protocol can count for a prepared statement, and of their aliases, in characters.
@@ -239,8 +239,8 @@ func (q *selectBuilder) star(w *ast.WildCardField) error {
 		shown = append(shown, n)
 		q.list.items = append(q.list.items, &selectItem{name: n, label: n.label, alias: n.attr})
 	}
-	if q.b.ctx.Star != nil {
-		q.b.ctx.Star(w, q.scope.columnNames(shown))
+	if q.b.ctx.NewView != nil {
+		q.b.ctx.NewView.stars[w] = q.scope.columnNames(shown)
 	}
 	if len(shown) == 0 && len(q.scope.sources) == 0 {
 		return sqlerr.New(mysql.ErrNoTablesUsed)
@@ -595,6 +595,7 @@ func (c *clause) defaultOf(n *ast.DefaultExpr) (*scalar.Expr, error) {
 		if nm == nil {
 			continue
 		}
+		c.b.ctx.NewView.recordColumn(n.Name, s, nm)
 		table := nm.origin
 		if len(s.sources) == 0 && nm.guard != nil { // the row of rowClause
 			table = nm.guard.Innermost().Table

@@ -41,7 +41,7 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 	if err != nil {
 		return nil, err
 	}
-	if c.b.ctx.Star != nil { // a view is being defined; qualify the name, as it is read under other current databases
+	if c.b.ctx.NewView != nil { // a view is being defined; qualify the name, as it is read under other current databases
 		db, _, _ := strings.Cut(full, ".")
 		n.Schema, n.Tp = ast.NewCIStr(db), ast.FuncCallExprTypeGeneric
 	}

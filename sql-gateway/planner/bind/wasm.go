@@ -24,7 +24,7 @@ func (c *clause) wasmCall(n *ast.FuncCallExpr, r *schema.Routine) (e *scalar.Exp
 	if len(n.Args) != len(r.Params) {
 		return nil, sqlerr.New(mysql.ErrSpWrongNoOfArgs, r.Kind, r.DB+"."+r.Name, len(r.Params), len(n.Args))
 	}
-	if c.b.ctx.Star != nil { // a view is being defined; qualify the name, as it is read under other current databases
+	if c.b.ctx.NewView != nil { // a view is being defined; qualify the name, as it is read under other current databases
 		n.Schema, n.Tp = ast.NewCIStr(r.DB), ast.FuncCallExprTypeGeneric
 	}
 	if r.Aggregate {
