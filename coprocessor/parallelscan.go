@@ -119,8 +119,7 @@ func (r *dagRun) initParallelScan(ctx context.Context) {
 	r.sink = &sink
 }
 
-// shareBlocks moves the scan's blocks to the queue of the parallel scan, if there is one and the blocks are numerous enough. Either
-// way their order is then final, and they are read ahead.
+// shareBlocks moves the scan's blocks to the queue of the parallel scan, if there is one and the blocks are numerous enough.
 func (s *columnScan) shareBlocks() {
 	var rows []piece
 	var blocks []*columnar.Block
@@ -133,11 +132,9 @@ func (s *columnScan) shareBlocks() {
 	}
 	c := s.run.crew
 	if c == nil || len(blocks) < c.workerThreshold() {
-		columnar.ReadAhead(blocks)
 		return
 	}
 	s.top.sort(blocks)
-	columnar.ReadAhead(blocks)
 	s.pieces = rows
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -192,7 +192,6 @@ func newPositionScan(fields []*tipb.FieldType, keys []columnar.ColumnKey, blocks
 			fields[i] = position
 		}
 	}
-	columnar.ReadAhead(blocks)
 	return &positionScan{blockBatch: newBlockBatch(fields, x), keys: keys, blocks: blocks, positions: column.NewBuilder(position, 0)}
 }
 

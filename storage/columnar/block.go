@@ -14,9 +14,6 @@ type Block struct {
 	v     *view
 	patch *patch
 	zones []Zone // of a patched block, computed on demand
-
-	ahead    *readAhead // nil: nothing is read ahead
-	position int32      // in ahead.blocks
 }
 
 // view is the part of a segment that one plan or merge reads.
@@ -137,7 +134,6 @@ func (b *Block) Selected(col int, sel []int32, buf *Buffer) (arrow.Array, error)
 
 func (b *Block) baseColumn(col int, scratch *readBuffer, buf *column.Buffer) (a arrow.Array, err error) {
 	v, c := b.v, b.v.columns[col]
-	b.ahead.noteLoad(b, col)
 	raw, err := c.load(v.s.cache, b.patch.block, v.fillCache, scratch)
 	if err == nil {
 		a, err = c.decode(raw, c.kind, v.g.blocks.Blocks[b.patch.block].Rows, buf)
