@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -115,4 +116,11 @@ func TestIndexJoinExpectsCacheMisses(t *testing.T) {
 	require.True(t, looksUp("", 250))
 	require.False(t, looksUp("", 300))
 	require.True(t, looksUp("/*+ INL_JOIN(i) */", 300))
+}
+
+// In a table of three million rows, 300 keys are looked up if each has one row, but not if each has 150.
+func TestColdLookupsCountTheirRows(t *testing.T) {
+	const rows, scan, keys = 3e6, 60e3, 300.0
+	require.Greater(t, cost.ColdLookupsMax(scan, rows, 1/rows, 3), keys)
+	require.Less(t, cost.ColdLookupsMax(scan, rows, 150/rows, 3), keys)
 }

@@ -65,6 +65,8 @@ func LookupsCost(keys, rows, factor float64) float64 { return keys * (LookupCost
 const (
 	// cacheMissCost is the average extra cost of a lookup, if one in three decompresses a block of rows.
 	cacheMissCost = 80
+	// uncachedRowCost is each further row of a key, whose blocks may have to be decompressed too.
+	uncachedRowCost = 3
 	// cachedLookups is the number of keys that a transaction looks up in a join. Its rows are usually cached.
 	cachedLookups = 256
 	// narrowColumns is the number of columns for which columnCost holds.
@@ -72,13 +74,14 @@ const (
 )
 
 // ColdLookupsMax returns the number of lookups that cost as much as a scan with a runtime filter, given that some miss the block
-// cache. scan is the cost of reading so many rows. There is no limit for a scan of the row store, which misses the cache too.
-func ColdLookupsMax(scan, rows float64, columns int) float64 {
+// cache. scan is the cost of reading so many rows, and each key has a share of them. There is no limit for a scan of the row store,
+// which misses the cache too.
+func ColdLookupsMax(scan, rows, share float64, columns int) float64 {
 	if scan >= rows {
 		return math.Inf(1)
 	}
 	filtered := 2 * scan * max(float64(columns)/narrowColumns, 1)
-	return max(filtered/(LookupCost+cacheMissCost), cachedLookups)
+	return max(filtered/(LookupCost+cacheMissCost+max(rows*share-1, 0)*uncachedRowCost), cachedLookups)
 }
 
 const (

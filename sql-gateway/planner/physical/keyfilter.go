@@ -97,7 +97,7 @@ func (pl *Planner) filterWhole(j *Join) {
 				pl.addFilter(at.reader, f)
 				side.Filters, side.FilterRows = append(side.Filters, f), max(side.FilterRows, int(most))
 				if s := at.reader.Scan; !s.Scan.Hints.Lookup && !pl.LocksRanges {
-					limit = min(limit, cost.ColdLookupsMax(pl.ScanCost(s.Scan), s.Rows, len(s.Scan.Cols)))
+					limit = min(limit, cost.ColdLookupsMax(pl.ScanCost(s.Scan), s.Rows, side.Path.Share, len(s.Scan.Cols)))
 				}
 			}
 		}
