@@ -15,8 +15,8 @@ import (
 type classes struct {
 	coll    value.Collator
 	members []uint64 // ascending; the class of a character, with the character in the low 16 bits
-	// tags has the tagOf of each character's class.
-	tags [1 << 16]uint16
+	// tags has the tagOf of each character's class, by its indexOf.
+	tags [coveredChars]uint16
 }
 
 // allClasses maps collators with prefix keys to *classes.
@@ -27,10 +27,10 @@ func classesOf(coll value.Collator) *classes {
 		return c.(*classes)
 	}
 	c, scratch := &classes{coll: coll, members: make([]uint64, 0, math.MaxUint16)}, make([]byte, 0, 256)
-	for r := range rune(math.MaxUint16 + 1) {
-		if utf8.ValidRune(r) {
-			class := c.of(r, scratch)
-			c.members, c.tags[r] = append(c.members, class|uint64(r)), tagOf(class)
+	for i, r := range covered() {
+		class := c.of(r, scratch)
+		if c.tags[i] = tagOf(class); r < planeChars {
+			c.members = append(c.members, class|uint64(r))
 		}
 	}
 	slices.Sort(c.members)
@@ -151,10 +151,11 @@ func (p *classPattern) rejects(text []byte, last int) (start int, rejected bool)
 	start = last + size
 	for _, class := range slices.Backward(p.run) {
 		r, size := utf8.DecodeLastRune(text[:start])
-		if r == utf8.RuneError || r > math.MaxUint16 {
+		i, ok := indexOf(r)
+		if r == utf8.RuneError || !ok {
 			return 0, false
 		}
-		start, rejected = start-size, rejected || p.classes.tags[r] != tagOf(class)
+		start, rejected = start-size, rejected || p.classes.tags[i] != tagOf(class)
 	}
 	return start, rejected
 }

@@ -7,7 +7,7 @@ package textbatch
 //go:noescape
 func translate(keys, text *byte, chunks *chunk, n int, l *lookups)
 
-// translateWide writes the keys of n blocks of text, and the position of each character. It reads two bytes beyond the text.
+// translateWide writes the keys of n blocks of text, and the position of each character. It reads three bytes beyond the text.
 //
 //go:noescape
 func translateWide(keys, text *byte, positions *position, n int, l *wideLookups)

@@ -315,6 +315,10 @@ lookup:
 	MOVBLZX (SI)(R12*1), BX
 	MOVBLZX 1(SI)(R12*1), AX
 	MOVBLZX 2(SI)(R12*1), CX
+	CMPL    BX, $0xf0
+	JEQ     emoji
+
+rest:
 	ANDL    $0x3f, AX
 	ANDL    $0x3f, CX
 	SHLL    $6, AX
@@ -344,3 +348,12 @@ next:
 fail:
 	ADDL $(1<<(8*position_failed)), R10
 	JMP  lookup
+
+	// Emoji begin with F0 9F. The second byte then stands for the lead, which no other character has.
+emoji:
+	CMPL    AX, $const_emojiLead
+	JNE     rest
+	MOVL    AX, BX
+	MOVL    CX, AX
+	MOVBLZX 3(SI)(R12*1), CX
+	JMP     rest

@@ -22,7 +22,7 @@ const (
 	wideBytes   = 16 * windowBytes
 	failedShare = 8
 	// paddedBytes is the most that a kernel reads.
-	paddedBytes = windowBytes + blockBytes + 2
+	paddedBytes = windowBytes + blockBytes + 3
 )
 
 // chunk describes the translation of chunkBytes of a window.

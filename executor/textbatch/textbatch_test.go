@@ -16,13 +16,13 @@ import (
 
 var alphabets = []string{
 	"etaoinSHchl ", "etaÉéèàçs ", "оеаИинтсрйя ", "αβγάΩσς ", "بتثجلمن ", "aéßяبλł?", "的一是 a", "あアｱがーかe", "가각한글 ",
-	"aẬⓐＡ𝐚ắ", "เกโ😀😁",
+	"a😀😁❤\ufe0f🇩👍🏽🄐", "aẬⓐＡ𝐚ắ", "เกโ😀😁",
 }
 
 // oddities are ignorable, continue contractions, expand, or are invalid.
 var oddities = []string{
 	"\x00", "\t", "и\u0306", "l·", "\u0301", "ا\u0653", "ß", "ǆ", "ﬃ", "😀", "\xc3", "\x9f", "\xc0\x80", "\xe0\x80", "\xff", "   ",
-	"\xe0\x81\x81", "\xed\xa0\x80", "\xe4\xb8",
+	"\xe0\x81\x81", "\xed\xa0\x80", "\xe4\xb8", "\xf0\x9f", "\xf0\x9f\x98", "\x9f\x98\x80", "\xf0\x9e\x98\x80", "\xf1\x9f\x98\x80",
 }
 
 // generate returns strings of about size characters, of which one in odd is unusual. Some then end within a character.
@@ -106,7 +106,7 @@ var commonCollations = []int32{255, 45, 224, 246, 8}
 
 func TestKernelTranslatesCommonText(t *testing.T) {
 	for _, id := range commonCollations {
-		for _, alphabet := range alphabets[:9] {
+		for _, alphabet := range alphabets[:10] {
 			k := tableOf(t, id).Keys([]byte(alphabet))
 			_, ok := k.translated(0, int32(len(alphabet)))
 			require.Equal(t, simd.Accelerated(), ok, "%d: %s", id, alphabet)
