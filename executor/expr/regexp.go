@@ -20,16 +20,19 @@ import (
 // regexpFunctions has REGEXP, REGEXP_LIKE, _INSTR, _SUBSTR and _REPLACE.
 func regexpFunctions() functions {
 	out := functions{}
-	add := func(spec string, match int, row func(r *regexpCall, f *frame, i int) error, sigs ...tipb.ScalarFuncSig) {
+	add := func(spec string, match int, bind func(r *regexpCall, f *frame) kernel, sigs ...tipb.ScalarFuncSig) {
 		for _, sig := range sigs {
-			out[sig] = function{spec: spec, bind: func(f *frame) (kernel, error) { return bindRegexp(f, match, row) }}
+			out[sig] = function{spec: spec, bind: func(f *frame) (kernel, error) { return bindRegexp(f, match, bind) }}
 		}
 	}
-	add("ss:i", -1, (*regexpCall).like, tipb.ScalarFuncSig_RegexpSig, tipb.ScalarFuncSig_RegexpUTF8Sig)
-	add("ss?s:i", 2, (*regexpCall).like, tipb.ScalarFuncSig_RegexpLikeSig, tipb.ScalarFuncSig_RegexpLikeUTF8Sig)
-	add("ss?iiis:i", 5, (*regexpCall).instr, tipb.ScalarFuncSig_RegexpInStrSig, tipb.ScalarFuncSig_RegexpInStrUTF8Sig)
-	add("ss?iis:s", 4, (*regexpCall).substr, tipb.ScalarFuncSig_RegexpSubstrSig, tipb.ScalarFuncSig_RegexpSubstrUTF8Sig)
-	add("sss?iis:s", 5, (*regexpCall).replace, tipb.ScalarFuncSig_RegexpReplaceSig, tipb.ScalarFuncSig_RegexpReplaceUTF8Sig)
+	byRow := func(row func(r *regexpCall, f *frame, i int) error) func(*regexpCall, *frame) kernel {
+		return func(r *regexpCall, _ *frame) kernel { return r.eachRow(row) }
+	}
+	add("ss:i", -1, (*regexpCall).bindLike, tipb.ScalarFuncSig_RegexpSig, tipb.ScalarFuncSig_RegexpUTF8Sig)
+	add("ss?s:i", 2, (*regexpCall).bindLike, tipb.ScalarFuncSig_RegexpLikeSig, tipb.ScalarFuncSig_RegexpLikeUTF8Sig)
+	add("ss?iiis:i", 5, byRow((*regexpCall).instr), tipb.ScalarFuncSig_RegexpInStrSig, tipb.ScalarFuncSig_RegexpInStrUTF8Sig)
+	add("ss?iis:s", 4, byRow((*regexpCall).substr), tipb.ScalarFuncSig_RegexpSubstrSig, tipb.ScalarFuncSig_RegexpSubstrUTF8Sig)
+	add("sss?iis:s", 5, byRow((*regexpCall).replace), tipb.ScalarFuncSig_RegexpReplaceSig, tipb.ScalarFuncSig_RegexpReplaceUTF8Sig)
 	return out
 }
 
@@ -279,13 +282,17 @@ type regexpCall struct {
 	last   *pattern
 }
 
-func bindRegexp(f *frame, match int, row func(r *regexpCall, f *frame, i int) error) (kernel, error) {
+func bindRegexp(f *frame, match int, bind func(r *regexpCall, f *frame) kernel) (kernel, error) {
 	c, err := f.collator()
 	if err != nil {
 		return nil, err
 	}
 	r := &regexpCall{match: match, fold: c.CaseInsensitive(), binary: abs32(f.collation()) == collationBinary}
 	r.meter.ctx = f.ctx
+	return bind(r, f), nil
+}
+
+func (r *regexpCall) eachRow(row func(r *regexpCall, f *frame, i int) error) kernel {
 	return eachRow(func(f *frame, i int) error {
 		err := row(r, f, i)
 		if refusal := r.meter.finish(); refusal != nil {
@@ -293,7 +300,28 @@ func bindRegexp(f *frame, match int, row func(r *regexpCall, f *frame, i int) er
 			return refusal
 		}
 		return err
-	}), nil
+	})
+}
+
+// bindLike binds REGEXP. With a constant pattern, it searches whole batches for the pattern's literals first.
+func (r *regexpCall) bindLike(f *frame) kernel {
+	run := r.eachRow((*regexpCall).like)
+	for _, arg := range f.nums[1:] {
+		if c, ok := arg.(*constNode); !ok || c.out.null(0) {
+			return run
+		}
+	}
+	return withPrefilter(run, 0, func() int64 { return 0 }, func() rowFilter {
+		p, err := r.pattern(f, 0)
+		if err != nil { // the first row reports it
+			return nil
+		}
+		text, err := p.translateWide()
+		if err != nil || p.backtrack {
+			return nil
+		}
+		return newLiteralPrefilter(p.withFlags(text)).rowFilter()
+	})
 }
 
 // pattern compiles argument 1 at row i, unless it is that of the row before.

@@ -8,6 +8,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/textbatch"
 	"github.com/scree-db/scree/internal/chartable"
 )
 
@@ -19,6 +21,9 @@ type literalPrefilter struct {
 	folded bool // the literals have passed appendCaseFolded, and match in any case
 	lower  []byte
 }
+
+// collation0900 is utf8mb4_0900_ai_ci.
+const collation0900 = 255
 
 // maxLiterals limits the number of literals that a prefilter searches for.
 const maxLiterals = 8
@@ -90,6 +95,52 @@ func (w *literalPrefilter) excludes(text []byte) bool {
 		text = w.lower
 	}
 	return !slices.ContainsFunc(w.list, func(word []byte) bool { return bytes.Contains(text, word) })
+}
+
+// rowFilter returns a filter for the strings that contain one of the literals, or nil. w may be nil. To ignore case, it searches in
+// a collation that equates all cases of the literals' characters.
+func (w *literalPrefilter) rowFilter() rowFilter {
+	if w == nil {
+		return nil
+	}
+	var (
+		coll     value.Collator
+		searches []*textbatch.Search
+	)
+	if w.folded {
+		var err error
+		if coll, err = value.CollatorByID(-collation0900); err != nil {
+			panic(err) // the collation is built in
+		}
+	}
+	for _, word := range w.list {
+		s := textbatch.NewSearch(coll, word)
+		if s == nil || w.folded && !equatesCases(coll.(value.RuneMatcher), word) {
+			return nil
+		}
+		searches = append(searches, s)
+	}
+	var found, part []int32
+	return func(rows, offsets []int32, data []byte) []int32 {
+		found = found[:0]
+		for _, s := range searches {
+			part = s.Filter(append(part[:0], rows...), offsets, data)
+			found = append(found, part...)
+		}
+		slices.Sort(found)
+		return append(rows[:0], slices.Compact(found)...)
+	}
+}
+
+func equatesCases(m value.RuneMatcher, word []byte) bool {
+	for _, r := range string(word) {
+		for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
+			if !m.SameRune(r, other) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // isEastAsian reports whether r lies in the blocks of kana, Han or Hangul, which have no case. That saves a binary search.
