@@ -220,9 +220,18 @@ func createTable(name string, t *tabular.Table) string {
 	return b.String()
 }
 
-// FirstRows returns a query that selects the first rows of the table.
+// FirstRows returns a query that selects the first rows of the table, with geometries as text.
 func (r *Result) FirstRows() string {
-	return "SELECT * FROM " + sqlquote.Identifier(r.Name) + " LIMIT 5"
+	list, items := "*", make([]string, len(r.Columns))
+	for i, c := range r.Columns {
+		if items[i] = sqlquote.Identifier(c.Name); c.IsGeometry() {
+			items[i] = fmt.Sprintf("ST_AsText(%s) AS %[1]s", items[i])
+		}
+	}
+	if slices.ContainsFunc(r.Columns, func(c tabular.Column) bool { return c.IsGeometry() }) {
+		list = strings.Join(items, ", ")
+	}
+	return "SELECT " + list + " FROM " + sqlquote.Identifier(r.Name) + " LIMIT 5"
 }
 
 // Import executes the plan. If it fails, existing tables are unchanged and the partly loaded table is dropped, unless the error

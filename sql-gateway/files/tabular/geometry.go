@@ -44,6 +44,9 @@ func parseShapeType(words []string) *shapeType {
 	return t
 }
 
+// IsGeometry reports whether the column has a geometry type.
+func (c *Column) IsGeometry() bool { return parseType(c.Type).shape != nil }
+
 // sridSource says where the reference system of a cell comes from.
 type sridSource uint8
 
