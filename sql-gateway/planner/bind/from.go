@@ -273,12 +273,16 @@ func (b *builder) view(guard *privilege.Guard, alias string, sc *scope) (logical
 	if r.stored {
 		r = b.materializeVolatile(r, strings.ToLower(t.Name), sc)
 	}
+	merged := t.View.AlgorithmName() != "TEMPTABLE"
+	if !merged && b.InMySQLMode() {
+		forgetExact(r.cols)
+	}
 	node, names, err := b.derived(r, alias, sc)
 	if err != nil {
 		return nil, nil, err
 	}
 	src := sc.sources[len(sc.sources)-1]
-	if t.View.AlgorithmName() != "TEMPTABLE" {
+	if merged {
 		src.block = block
 	}
 	src.view, src.viewOf, src.guard = node, t, guard
