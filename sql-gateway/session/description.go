@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
@@ -27,6 +28,7 @@ type description struct {
 	limits  []int
 	digest  *insight.Digest
 	columns []wire.Column
+	places  []*tipb.FieldType
 	// plan is the plan from which columns was derived, built with placeholder parameters. It is nil if the statement has no result
 	// set.
 	plan *planner.Reusable
@@ -72,7 +74,8 @@ func (p *prepared) share(by authContext, plan *planner.Reusable) {
 		return
 	}
 	d := &description{
-		into: p.into, markers: p.markers, limits: p.limits, digest: p.digest, columns: p.columns, plan: plan, authorized: by,
+		into: p.into, markers: p.markers, limits: p.limits, digest: p.digest, columns: p.columns, places: p.places,
+		plan: plan, authorized: by,
 	}
 	p.s.gw.descriptions.update(p.kept.key, func(*description) *description { return d })
 }
@@ -97,6 +100,7 @@ func (d *description) validFor(ctx context.Context, s *Session) bool {
 func (d *description) prepared(s *Session, key planKey) *prepared {
 	p := &prepared{
 		s: s, from: d, text: key.text, into: d.into, markers: d.markers, limits: d.limits, columns: d.columns, digest: d.digest,
+		places: d.places,
 	}
 	p.db, p.kept.key = s.db, key
 	return p

@@ -38,8 +38,9 @@ type prepared struct {
 	db      string   // the current database at the time of preparation
 	into    []string // see statement.into
 	markers int      // ? in the text
-	limits  []int    // those in LIMIT clauses
+	limits  []int    // see limitParams
 	columns []wire.Column
+	places  []*tipb.FieldType // see ParamTypes
 	digest  *insight.Digest
 	kept    planCache
 }
@@ -99,6 +100,7 @@ func (p *prepared) describe(ctx context.Context) error {
 		return err
 	}
 	columns, reusable, err := e.describe()
+	p.places = p.inferPlaces(ctx)
 	if !p.s.txn.Underway() {
 		p.s.txn.Rollback()
 	}
@@ -157,7 +159,7 @@ func (e *execution) describe() ([]wire.Column, *planner.Reusable, error) {
 	return columns, nil, err
 }
 
-// placeholders are parameters to plan with: NULLs, and numbers in LIMIT clauses, which take nothing else.
+// placeholders are parameters to plan with: NULLs, and numbers for the counts of rows, which take nothing else.
 func placeholders(markers int, limits []int) []wire.Param {
 	params := make([]wire.Param, markers)
 	for i := range params {
@@ -175,11 +177,25 @@ func intParam(n int64) wire.Param {
 	return wire.Param{Value: datum.NewInt64(n), Type: &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagBinary, Charset: "binary", Collate: -63}}
 }
 
-// limitParams are the parameters in LIMIT clauses.
+// limitParams are the parameters that count rows: in LIMIT clauses, in ROWS frames, and in window functions such as NTILE.
 func limitParams(stmt ast.StmtNode) []int {
 	var out []int
-	astutil.Each(stmt, func(limit *ast.Limit) {
-		astutil.Each(limit, func(m *driver.ParamMarkerExpr) { out = append(out, m.Order) })
+	add := func(count ast.Node) {
+		astutil.Each(count, func(m *driver.ParamMarkerExpr) { out = append(out, m.Order) })
+	}
+	astutil.Each(stmt, func(n ast.Node) {
+		switch n := n.(type) {
+		case *ast.Limit:
+			add(n)
+		case *ast.FrameClause:
+			if n.Type == ast.Rows {
+				add(n)
+			}
+		case *ast.WindowFuncExpr:
+			if count := bind.WindowCount(n); count != nil {
+				add(count)
+			}
+		}
 	})
 	return out
 }
@@ -273,12 +289,14 @@ func (s *Session) findPrepared(name, command string) (*prepared, error) {
 	return p, nil
 }
 
-// ParamTypes implements wire.Statement. Each parameter has the type of its place, if that has one. Drivers of other protocols
-// convert their values to these types; the statement accepts any type.
-func (p *prepared) ParamTypes(ctx context.Context) []*tipb.FieldType {
+// ParamTypes implements wire.Statement. Each parameter has the type of its place, if that has one. Some drivers convert their values
+// to these types; the statement accepts any type.
+func (p *prepared) ParamTypes() []*tipb.FieldType { return p.places }
+
+func (p *prepared) inferPlaces(ctx context.Context) []*tipb.FieldType {
 	types := make([]*tipb.FieldType, p.markers)
-	if p.markers == 0 || p.parse() != nil {
-		return types // execution reports the parse error
+	if p.markers == 0 {
+		return types
 	}
 	c := p.s.newExecution(ctx, p.with(placeholders(p.markers, p.limits)), new(measurement), nil, 1).unlockedContext()
 	c.AsOf = c.AsOf || mayContainAsOf(p.text)

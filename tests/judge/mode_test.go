@@ -38,6 +38,7 @@ func TestMySQLMode(t *testing.T) {
 	t.Run("system text", func(t *testing.T) { testSystemText(newSite(t, dsn, true)) })
 	t.Run("early subqueries", func(t *testing.T) { testEarlySubqueries(newSite(t, dsn, true)) })
 	t.Run("time of day", func(t *testing.T) { testTimeOfDay(t, dsn) })
+	t.Run("declared parameters", func(t *testing.T) { testDeclaredParameters(t, dsn) })
 	t.Run("window counts", func(t *testing.T) { newSite(t, dsn, true).session(testWindowCounts) })
 	t.Run("stored expressions", func(t *testing.T) { newSite(t, dsn, true).session(testStoredExpressions) })
 	t.Run("binary data", func(t *testing.T) { newSite(t, dsn, true).session(testBinaryData) })

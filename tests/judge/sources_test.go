@@ -49,7 +49,8 @@ var sources = []source{
 	{"window", "", inDerivedTable("SELECT FIRST_VALUE(%[1]s) OVER () AS x FROM arguments")},
 	{"union", "", inDerivedTable("SELECT %[1]s AS x FROM arguments UNION SELECT %[1]s FROM arguments")},
 	{"VALUES", "iunrdsxDthj", inDerivedTable("SELECT column_0 AS x FROM (VALUES ROW(%[2]s)) v")},
-	{"derived blob parameter", "xsjdt", onWire(textWithType(protocol.MYSQL_TYPE_BLOB), "d.x", "peers, (SELECT ? AS x) d")},
+	{"derived blob parameter", "xsjdt", onWire(asBlob, "d.x", "peers, (SELECT ? AS x) d")},
+	{"integer or double parameter", "in", onWire(asDeclared, "?", "peers")},
 }
 
 func must[T any](v T, err error) T {

@@ -3,7 +3,6 @@ package judge
 import (
 	"encoding/binary"
 	"errors"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,11 +17,23 @@ import (
 
 // asWireType passes the argument with a type of the binary protocol that database/sql's driver never sends.
 func asWireType(argument func(corner.Value) protocol.TypedBytes) func(*observer, []corner.Call) []evaluation {
-	return onWire(argument, "?", "peers")
+	return onWire(func(v corner.Value, _ *protocol.Field) any { return argument(v) }, "?", "peers")
 }
 
-// onWire evaluates calls of operand over the tables in from. Each parameter in these is the argument.
-func onWire(argument func(corner.Value) protocol.TypedBytes, operand, from string) func(*observer, []corner.Call) []evaluation {
+// asDeclared passes a whole number as Node's mysql2 does: as an integer if the server declares one, and otherwise as a DOUBLE.
+func asDeclared(v corner.Value, declared *protocol.Field) any {
+	n := must(strconv.ParseInt(v.Text, 10, 64))
+	if declared.Type == protocol.MYSQL_TYPE_LONGLONG && (n >= 0 || declared.Flag&protocol.UNSIGNED_FLAG == 0) {
+		return n
+	}
+	return float64(n)
+}
+
+func asBlob(v corner.Value, _ *protocol.Field) any { return textWithType(protocol.MYSQL_TYPE_BLOB)(v) }
+
+// onWire evaluates calls of operand over the tables in from. Each parameter in these is the argument, which may depend on the
+// server's declaration of the parameter.
+func onWire(argument func(corner.Value, *protocol.Field) any, operand, from string) func(*observer, []corner.Call) []evaluation {
 	return func(o *observer, calls []corner.Call) []evaluation {
 		config, err := mysql.ParseDSN(o.dsn)
 		require.NoError(o.t, err)
@@ -34,16 +45,33 @@ func onWire(argument func(corner.Value) protocol.TypedBytes, operand, from strin
 			require.NoError(o.t, err)
 		}
 		return each(calls, func(_ int, c corner.Call) evaluation {
-			v, text := argument(c.Argument), "SELECT "+observed(c.With(operand))+" FROM "+from
-			result, err := conn.Execute(text, slices.Repeat([]any{v}, strings.Count(text, "?"))...)
+			text := "SELECT " + observed(c.With(operand)) + " FROM " + from
+			out, err := executeOnWire(conn, text, func(declared *protocol.Field) any { return argument(c.Argument, declared) })
 			if _, refused := errors.AsType[*protocol.MyError](err); refused {
 				return evaluation{Failed: true}
 			}
 			require.NoError(o.t, err, "%s: %s", o.name, text)
-			defer result.Close()
-			return evaluationOf(result.Resultset)
+			return out
 		})
 	}
+}
+
+func executeOnWire(conn *wireclient.Conn, text string, argument func(declared *protocol.Field) any) (_ evaluation, err error) {
+	stmt, err := conn.Prepare(text)
+	if err != nil {
+		return evaluation{}, err
+	}
+	defer func() { err = errors.Join(err, stmt.Close()) }()
+	var args []any
+	for _, declared := range must(stmt.GetParamFields()) {
+		args = append(args, argument(declared))
+	}
+	result, err := stmt.Execute(args...)
+	if err != nil {
+		return evaluation{}, err
+	}
+	defer result.Close()
+	return evaluationOf(result.Resultset), nil
 }
 
 // evaluationOf reads the row of a statement that returns the columns of observed.

@@ -154,8 +154,8 @@ func (c *clause) windowCall(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) 
 		return c.windowAggregate(aggregateCall{AggregateFuncExpr: &ast.AggregateFuncExpr{F: f.Name, Args: n.Args, Distinct: n.Distinct}})
 	}
 	var err error
-	if at, ok := countArgument[f.Name]; ok && at < len(n.Args) {
-		c.b.ctx.place(n.Args[at], scalar.IntType())
+	if count := WindowCount(n); count != nil {
+		c.b.ctx.place(count, scalar.IntType())
 	}
 	if len(n.Args) > 0 {
 		c.b.ctx.aggregate(n.Args[0])
@@ -184,6 +184,14 @@ func (c *clause) windowCall(n *ast.WindowFuncExpr) (*logical.WindowFunc, error) 
 		}
 	}
 	return f, nil
+}
+
+// WindowCount returns the argument of a window function that counts rows or buckets, or nil.
+func WindowCount(n *ast.WindowFuncExpr) ast.ExprNode {
+	if at, ok := countArgument[strings.ToLower(n.Name)]; ok && at < len(n.Args) {
+		return n.Args[at]
+	}
+	return nil
 }
 
 // countArgument has the position of the argument that counts rows or buckets.

@@ -16,6 +16,11 @@ func Infer(c *bind.Context, stmt ast.StmtNode) {
 		switch n := n.(type) {
 		case *ast.SelectStmt, *ast.SetOprStmt:
 			_, _ = bind.Query(c, n.(ast.ResultSetNode))
+		case *ast.VariableAssignment:
+			if n.Value != nil && astutil.Contains(n.Value, isParameter) {
+				fields := &ast.FieldList{Fields: []*ast.SelectField{{Expr: n.Value}}}
+				_, _ = bind.Query(c, &ast.SelectStmt{SelectStmtOpts: new(ast.SelectStmtOpts), Fields: fields})
+			}
 		case *ast.UpdateStmt:
 			_, _ = bind.Update(c, n)
 		case *ast.DeleteStmt:

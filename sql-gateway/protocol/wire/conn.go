@@ -81,7 +81,8 @@ type Session interface {
 type Statement interface {
 	NumParams() int
 	// ParamTypes are those of the columns or expressions that parameters are compared with or become; nil where there is none.
-	ParamTypes(context.Context) []*tipb.FieldType
+	// The caller must not modify the result.
+	ParamTypes() []*tipb.FieldType
 	// Columns describes the result set, if the statement has one and it is known; clients get them again at execution.
 	Columns() []Column
 	// Execute runs the statement. args live until it returns.

@@ -267,7 +267,7 @@ type fakeStatement struct {
 
 func (p *fakeStatement) NumParams() int { return p.res.params }
 
-func (p *fakeStatement) ParamTypes(context.Context) []*tipb.FieldType {
+func (p *fakeStatement) ParamTypes() []*tipb.FieldType {
 	return make([]*tipb.FieldType, p.res.params)
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"slices"
 	"strconv"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -45,7 +44,7 @@ func (c *Conn) prepare(ctx context.Context, text string) error {
 		return err
 	}
 	if c.relay != nil {
-		c.relay.Results.Prepared(prepared.Columns(), prepared.ParamTypes(ctx))
+		c.relay.Results.Prepared(prepared.Columns(), prepared.ParamTypes())
 	}
 	c.nextID++
 	st := &statement{id: c.nextID, sql: prepared}
@@ -63,7 +62,7 @@ func (c *Conn) sendPrepared(st *statement) error {
 	if err := c.io.end(); err != nil {
 		return stream(err)
 	}
-	if err := c.sendDefinitions(paramColumns(params)); err != nil {
+	if err := c.sendDefinitions(paramColumns(st.sql.ParamTypes())); err != nil {
 		return err
 	}
 	return c.sendDefinitions(cols)
@@ -80,16 +79,31 @@ func (c *Conn) sendDefinitions(cols []Column) error {
 	return c.sendEOF(0, 0)
 }
 
-var paramType = &tipb.FieldType{Tp: column.TypeVarString, Charset: "binary", Collate: -binaryCollation, Flag: column.FlagBinary}
-
-// fewParams are the definitions of as many parameters as most statements have.
-var fewParams = slices.Repeat([]Column{{Name: "?", Type: paramType}}, 64)
-
-func paramColumns(n int) []Column {
-	if n <= len(fewParams) {
-		return fewParams[:n]
+// paramColumns declares each parameter with the widest type of its class, as MySQL does. Drivers for languages with one type of
+// number need that: Node's mysql2 sends 5 as a DOUBLE unless the parameter is declared as an integer.
+func paramColumns(places []*tipb.FieldType) []Column {
+	cols, types := make([]Column, len(places)), make([]tipb.FieldType, len(places))
+	for i, place := range places {
+		ft := &types[i]
+		ft.Tp, ft.Flag = paramType(place), column.FlagBinary|place.GetFlag()&column.FlagUnsigned
+		ft.Charset, ft.Collate = "binary", -binaryCollation
+		cols[i] = Column{Name: "?", Type: ft}
 	}
-	return slices.Repeat(fewParams[:1], n)
+	return cols
+}
+
+func paramType(place *tipb.FieldType) int32 {
+	switch place.GetTp() {
+	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong:
+		return column.TypeLongLong
+	case column.TypeFloat, column.TypeDouble:
+		return column.TypeDouble
+	case column.TypeTimestamp, column.TypeDatetime:
+		return column.TypeDatetime
+	case column.TypeDecimal, column.TypeDate, column.TypeDuration, column.TypeYear, column.TypeBit, column.TypeJSON:
+		return place.Tp
+	}
+	return column.TypeVarString
 }
 
 // find looks up the statement whose id starts the command's argument.
