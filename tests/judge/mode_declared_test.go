@@ -33,6 +33,7 @@ func testDeclaredParameters(t *testing.T, dsn string) {
 		"DELETE FROM t WHERE (id, s) IN ((?, ?)) LIMIT ?":                         {integer, text, integer},
 		"SELECT LAG(n, ?) OVER (), NTILE(?) OVER () FROM t WHERE n > ?":           {integer, integer, integer},
 		"SELECT SUM(n) OVER (ROWS BETWEEN ? PRECEDING AND ? FOLLOWING), ? FROM t": {integer, integer, text},
+		"SELECT LEAST(?, n, CAST(n AS UNSIGNED)) FROM t":                          {integer},
 		"SET @next = ? + 1": {integer},
 	} {
 		for range 2 { // the second prepare reuses the description of the first

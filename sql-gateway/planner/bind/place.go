@@ -40,13 +40,18 @@ type place struct {
 	// preferred applies instead of ft if it holds the value. Among strings and other types, it is the type of the first.
 	preferred    *tipb.FieldType
 	amongStrings bool
+	// amongIntegers is set if all typed peers are integers. ft is a decimal if they differ in their signs.
+	amongIntegers bool
 }
 
 // PlaceType returns the type of the place of a parameter in what has been bound, or nil if it has none.
 func (c *Context) PlaceType(marker int) *tipb.FieldType {
 	p := c.places[marker]
-	if p.operand {
+	switch {
+	case p.operand:
 		return scalar.OperandPlace(p.ft)
+	case p.amongIntegers && scalar.EvalOf(p.ft) == scalar.EvalDecimal:
+		return scalar.IntType()
 	}
 	return cmp.Or(p.preferred, p.ft)
 }
@@ -261,6 +266,7 @@ func (p *peers) finish() (err error) {
 		}
 	}
 	at := place{ft: ft, operand: p.numeric, result: p.chosen}
+	at.amongIntegers = !slices.ContainsFunc(p.typed, func(e *scalar.Expr) bool { return scalar.EvalOf(e.Type) != scalar.EvalInt })
 	if len(p.typed) > 1 && scalar.EvalOf(ft) == scalar.EvalString && !column.IsVector(ft) && !column.IsGeometry(ft) {
 		collating := p.typed
 		if p.firstCollates {
