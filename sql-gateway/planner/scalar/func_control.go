@@ -77,7 +77,11 @@ func nullIf(b *Builder, _ string, a []*Expr) (*Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	eq, err := b.Compare(CmpEQ, a[0], other)
+	first, err := b.TimeBesideText(a[0], other)
+	if err != nil {
+		return nil, err
+	}
+	eq, err := b.Compare(CmpEQ, first, other)
 	if err != nil {
 		return nil, err
 	}
