@@ -5,8 +5,8 @@
 //	bytes of many rows -> translate -> bytes of their sort keys, and a bitmap that maps offsets to them
 //
 // One kernel covers the characters of one and two bytes whose keys have one byte: most of the Latin, Russian and Greek letters. A
-// slower one covers the basic plane and emoji. Strings with other characters or possible contractions go through the collator, which
-// also defines the results. So do all strings without AVX2.
+// slower one covers the basic plane and emoji. Strings with other characters or possible contractions go through the collator,
+// which also defines the results. So do all strings without AVX2.
 package textbatch
 
 import (

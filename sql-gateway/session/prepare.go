@@ -289,8 +289,8 @@ func (s *Session) findPrepared(name, command string) (*prepared, error) {
 	return p, nil
 }
 
-// ParamTypes implements wire.Statement. Each parameter has the type of its place, if that has one. Some drivers convert their values
-// to these types; the statement accepts any type.
+// ParamTypes implements wire.Statement. Each parameter has the type of its place, if that has one. Some drivers convert their
+// values to these types; the statement accepts any type.
 func (p *prepared) ParamTypes() []*tipb.FieldType { return p.places }
 
 func (p *prepared) inferPlaces(ctx context.Context) []*tipb.FieldType {

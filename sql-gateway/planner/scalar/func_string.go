@@ -217,8 +217,8 @@ func weightString(b *Builder, name string, a []*Expr) (*Expr, error) {
 	return b.Call(expr.SigWeightString, name, BinaryType(maxBlobLen), args...)
 }
 
-// withoutSpacePadding returns the arguments of expr.SigWeightString for a length. That signature always pads with spaces. MySQL pads
-// AS BINARY(n) with zeros, and does not pad in a NO PAD collation.
+// withoutSpacePadding returns the arguments of expr.SigWeightString for a length. That signature always pads with spaces. MySQL
+// pads AS BINARY(n) with zeros, and does not pad in a NO PAD collation.
 func (b *Builder) withoutSpacePadding(text, length *Expr, asBinary bool) ([]*Expr, error) {
 	c, err := value.CollatorByID(text.Type.Collate)
 	switch {
