@@ -137,7 +137,7 @@ percentile_disc(0.5) within group (order by v desc)
 count(distinct g) over ()
 lag(g ignore nulls) over (order by g)
 m
-SELECT `g`,MEDIAN(`v`) AS `median(v)`,SUM(`v`) FILTER (WHERE `id`>1) AS `sum(v)  filter (where id > 1)`,SUM(`v`) FILTER (WHERE `id`>1)+1 AS `SUM(v) FILTER (WHERE id > 1) + 1`,PERCENTILE_DISC(0.5) WITHIN GROUP (ORDER BY `v` DESC) AS `percentile_disc(0.5) within group (order by v desc)`,COUNT(DISTINCT `g`) OVER () AS `count(distinct g) over ()`,LAG(`g`) IGNORE NULLS OVER (ORDER BY `g`) AS `lag(g ignore nulls) over (order by g)`,MAX(DATE_TRUNC('month', `day`)) AS `m` FROM (`script`.`t`) JOIN GENERATE_SERIES(DATE '2024-01-01', DATE '2024-01-02', INTERVAL 1 DAY) AS `s`(`n`) GROUP BY ALL QUALIFY RANK() OVER (ORDER BY `g`)<3
+SELECT `t`.`g`,MEDIAN(`t`.`v`) AS `median(v)`,SUM(`t`.`v`) FILTER (WHERE `t`.`id`>1) AS `sum(v)  filter (where id > 1)`,SUM(`t`.`v`) FILTER (WHERE `t`.`id`>1)+1 AS `SUM(v) FILTER (WHERE id > 1) + 1`,PERCENTILE_DISC(0.5) WITHIN GROUP (ORDER BY `t`.`v` DESC) AS `percentile_disc(0.5) within group (order by v desc)`,COUNT(DISTINCT `t`.`g`) OVER () AS `count(distinct g) over ()`,LAG(`t`.`g`) IGNORE NULLS OVER (ORDER BY `t`.`g`) AS `lag(g ignore nulls) over (order by g)`,MAX(DATE_TRUNC('month', `t`.`day`)) AS `m` FROM (`script`.`t`) JOIN GENERATE_SERIES(DATE '2024-01-01', DATE '2024-01-02', INTERVAL 1 DAY) AS `s`(`n`) GROUP BY ALL QUALIFY RANK() OVER (ORDER BY `t`.`g`)<3
 OK, 0 rows affected
 ERROR 1288
 
