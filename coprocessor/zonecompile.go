@@ -32,8 +32,8 @@ func conjuncts(list []*tipb.Expr, depth int) (out []*tipb.Expr) {
 	return out
 }
 
-// isPlain reports whether a condition can neither fail nor warn, whatever the rows. Such conditions are comparisons, IN, IS NULL and
-// LIKE of columns and constants, and their combinations by AND, OR and NOT.
+// isPlain reports whether a condition can neither fail nor warn, whatever the rows. Such conditions are comparisons, IN, IS NULL
+// and LIKE of columns and constants, and their combinations by AND, OR and NOT.
 func isPlain(e *tipb.Expr) bool {
 	if e.GetTp() != tipb.ExprType_ScalarFunc {
 		return false
