@@ -9,7 +9,9 @@ SELECT COUNT(DISTINCT content) FROM line;
 SELECT lang, COUNT(*) FROM (SELECT lang, content FROM word GROUP BY lang, content) t GROUP BY lang;
 SELECT COUNT(*) AS n FROM word GROUP BY content ORDER BY n DESC LIMIT 10;
 SELECT COUNT(*), MAX(n) FROM (SELECT COUNT(*) AS n FROM word GROUP BY description_id, content) t;
-SELECT CHAR_LENGTH(content) FROM line WHERE lang IN ('ru', 'uk') ORDER BY content DESC, id LIMIT 10;
+-- DuckDB 1.5 fails with invalid Unicode if it sorts by the column itself.
+SELECT CHAR_LENGTH(content) FROM line WHERE lang IN ('ru', 'uk') ORDER BY content DESC, id LIMIT 10
+/* DuckDB */ SELECT CHAR_LENGTH(content) FROM line WHERE lang IN ('ru', 'uk') ORDER BY CONCAT(content, '') DESC, id LIMIT 10;
 SELECT lang, CHAR_LENGTH(MIN(content)) FROM word GROUP BY lang;
 SELECT SUM(r) FROM (SELECT RANK() OVER (PARTITION BY lang ORDER BY content) AS r FROM line) t;
 SELECT COUNT(*) FROM word JOIN (SELECT DISTINCT package FROM description) p ON content = package;
