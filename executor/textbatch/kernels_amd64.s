@@ -351,7 +351,7 @@ fail:
 
 	// Emoji begin with F0 9F. The second byte then stands for the lead, which no other character has.
 emoji:
-	CMPL    AX, $const_emojiLead
+	CMPL    AX, $0x9f
 	JNE     rest
 	MOVL    AX, BX
 	MOVL    CX, AX

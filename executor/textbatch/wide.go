@@ -14,8 +14,6 @@ const (
 	firstEmoji   = 0x1f000
 	emojiChars   = 1 << 12
 	coveredChars = planeChars + emojiChars
-	// emojiLead is the second byte of all emoji.
-	emojiLead = 0x9f
 )
 
 // covered yields the index in the tables, and the character, of each one that they cover.

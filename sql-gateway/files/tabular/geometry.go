@@ -45,7 +45,7 @@ func parseShapeType(words []string) *shapeType {
 }
 
 // IsGeometry reports whether the column has a geometry type.
-func (c *Column) IsGeometry() bool { return parseType(c.Type).shape != nil }
+func (out *Column) IsGeometry() bool { return parseType(out.Type).shape != nil }
 
 // sridSource says where the reference system of a cell comes from.
 type sridSource uint8
