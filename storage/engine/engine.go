@@ -71,7 +71,7 @@ func openOnce(dir string, o Options) (*Engine, error) {
 	}
 	e := &Engine{flushed: make(chan struct{}, 1), fs: o.FS, dir: dir, disableWAL: o.DisableWAL, log: o.Logger.With("dir", dir), lock: lock}
 	e.presence.views, e.versions = &e.views, newVersionCache(o.VersionCacheBytes, &e.views)
-	e.dead.views = &e.views
+	e.dead.views, e.views.log = &e.views, e.log
 	e.views.commitMap.current.Store(1)
 	e.options = o.pebbleOptions()
 	e.cache = newBlockCache(o.CacheBytes-o.VersionCacheBytes, e.memTableReserve)
@@ -128,7 +128,7 @@ func (e *Engine) Close() error {
 	if e.disableWAL {
 		flushed = e.Flush()
 	}
-	return errors.Join(flushed, e.views.committed(), e.db.Close(), e.lock.Close())
+	return errors.Join(flushed, e.views.committed(), e.views.releaseRetained(), e.db.Close(), e.lock.Close())
 }
 
 // Get returns the value of key, nil if absent; a present empty value is not nil. The slice is the caller's.
@@ -156,7 +156,7 @@ func (e *Engine) GetDurable(cf storage.CF, key []byte) ([]byte, error) {
 
 // Flush writes the memtables to disk and waits for it.
 func (e *Engine) Flush() error {
-	if err := e.db.Flush(); err != nil {
+	if err := errors.Join(e.views.releaseRetained(), e.db.Flush()); err != nil {
 		return fmt.Errorf("flush: %w", err)
 	}
 	return nil
@@ -177,7 +177,7 @@ func (e *Engine) Flushed() <-chan struct{} { return e.flushed }
 // takes as long as that does, or until ctx is done.
 func (e *Engine) Compact(ctx context.Context, cf storage.CF, start, end []byte) error {
 	lower, upper := familyBounds(cf, start, end)
-	if err := e.db.Compact(ctx, lower, upper, false); err != nil {
+	if err := errors.Join(e.views.releaseRetained(), e.db.Compact(ctx, lower, upper, false)); err != nil {
 		return fmt.Errorf("compact: %w", err)
 	}
 	return nil

@@ -2,8 +2,10 @@ package engine
 
 import (
 	"errors"
+	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -104,8 +106,10 @@ func (v *view) release() error {
 // views has the newest view, which serves everybody until something is committed: when Pebble's oldest snapshot closes, it
 // looks for compactions with the database locked, which for a point read would cost as much again as the read.
 //
-// A commit ends the newest view before it returns. So no view lacks what was acknowledged before it was asked for, and
-// none is kept beyond the next commit for nobody, which would keep compactions from dropping what that overwrites.
+// A commit ends the newest view before it returns, so no view lacks what was acknowledged before it was asked for. One ended view
+// at a time is retained for viewRetention. Those that end meanwhile are not Pebble's oldest, so commits do not look for compactions,
+// which also waits for writes of the manifest. No other view stays open without a reader, because it would keep compactions from
+// dropping what later commits overwrite.
 type views struct {
 	// made is the number of the newest view, or of the one that is being made: a change that is visible when made is read is in all
 	// later ones.
@@ -113,9 +117,16 @@ type views struct {
 
 	commitMap commitMapVersion
 
-	mu     sync.Mutex
-	newest *view // holds one reference; nil if there is none
+	log *slog.Logger
+	// releasing is held while the retained view is released, so that the database is not closed meanwhile. It is locked before mu.
+	releasing sync.Mutex
+
+	mu       sync.Mutex
+	newest   *view // holds one reference; nil if there is none
+	retained *view // likewise; it is older than newest
 }
+
+const viewRetention = 100 * time.Millisecond
 
 // current returns a view of everything committed so far, with a reference for the caller.
 func (vs *views) current(db *pebble.DB) *view {
@@ -137,7 +148,28 @@ func (vs *views) current(db *pebble.DB) *view {
 func (vs *views) committed() error {
 	vs.mu.Lock()
 	v := vs.newest
-	vs.newest = nil
+	if vs.newest = nil; v != nil && vs.retained == nil {
+		vs.retained, v = v, nil
+		time.AfterFunc(viewRetention, func() {
+			if err := vs.releaseRetained(); err != nil {
+				vs.log.Error("cannot close a snapshot", "err", err)
+			}
+		})
+	}
+	vs.mu.Unlock()
+	if v == nil {
+		return nil
+	}
+	return v.release()
+}
+
+// releaseRetained releases the retained view, if there is one. Call it before work that must drop all overwritten data.
+func (vs *views) releaseRetained() error {
+	vs.releasing.Lock()
+	defer vs.releasing.Unlock()
+	vs.mu.Lock()
+	v := vs.retained
+	vs.retained = nil
 	vs.mu.Unlock()
 	if v == nil {
 		return nil

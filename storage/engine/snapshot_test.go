@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -36,7 +38,25 @@ func TestSnapshotsShareViews(t *testing.T) {
 	require.Equal(t, []string{"1", "2", "3"}, []string{read(second), read(third), read(fourth)})
 	require.NoError(t, errors.Join(second.Close(), third.Close(), fourth.Close()))
 	put(t, e, storage.CFRaw, "k", "4")
+	require.NoError(t, e.Flush())
 	require.Zero(t, e.Metrics().SnapshotsOpen)
+}
+
+// Of the views that commits have ended, one stays open, and only for a limited time.
+func TestEndedViewIsRetained(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := openMem(t)
+		for range 2 {
+			for i := range 5 {
+				require.NoError(t, e.NewSnapshot().Close())
+				put(t, e, storage.CFRaw, "k", strconv.Itoa(i))
+				require.Equal(t, 1, e.Metrics().SnapshotsOpen)
+			}
+			time.Sleep(viewRetention) // of the bubble's clock
+			synctest.Wait()
+			require.Zero(t, e.Metrics().SnapshotsOpen)
+		}
+	})
 }
 
 // Whoever has committed finds it in the next snapshot, whatever the others do.
@@ -78,6 +98,28 @@ func BenchmarkSnapshotGet(b *testing.B) {
 			b.Fatal(v, err)
 		}
 		if err := s.Close(); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
+// What a view adds to the next commit, in a database that has a table.
+func BenchmarkCommitAfterSnapshot(b *testing.B) {
+	e, err := Open(b.TempDir(), Options{DisableWAL: true})
+	require.NoError(b, err)
+	defer func() { require.NoError(b, e.Close()) }()
+	key, value := []byte("k"), []byte("v")
+	write := func(batch *Batch) { batch.Put(storage.CFRaw, key, value) }
+	commit(b, e, write)
+	require.NoError(b, e.Flush())
+	b.ReportAllocs()
+	for b.Loop() {
+		if err := e.NewSnapshot().Close(); err != nil {
+			b.Fatal(err)
+		}
+		batch := e.NewBatch()
+		write(batch)
+		if err := errors.Join(batch.Commit(false), batch.Close()); err != nil {
 			b.Fatal(err)
 		}
 	}
