@@ -23,7 +23,7 @@ const keyEnd = 1
 // newTextTable returns a table for the strings of a column. Unless they are collated, the caller appends each new one to strings.
 func (c *keyColumn) newTextTable(strings *column.Builder) table {
 	if c.isCollated() {
-		return &collatedTable{byteTable: newByteTable(), inline: newInlineTable(false), column: *c}
+		return &collatedTable{byteTable: newByteTable(), inline: newInlineTable(*c), column: *c}
 	}
 	return newStringTable(strings, c.trimmed)
 }
@@ -63,39 +63,39 @@ func (t *collatedTable) insert(keys *batchKeys, next int, out []uint32, fresh []
 
 // insertKeys is insert without the cache.
 func (t *collatedTable) insertKeys(keys *batchKeys, next int, out []uint32, fresh []int32) ([]uint32, []int32) {
-	if keys = t.encode(keys); t.inline != nil && t.inline.setKeys(keys.bytes) {
-		return t.inline.insert(out, fresh)
+	if t.inline != nil {
+		if out, fresh, ok := t.inline.insert(keys, out, fresh); ok {
+			return out, fresh
+		}
+		t.leaveInline()
 	}
-	t.leaveInline()
-	return t.byteTable.insert(keys, next, out, fresh)
+	return t.byteTable.insert(t.encode(keys), next, out, fresh)
 }
 
 func (t *collatedTable) find(keys *batchKeys, out []int32) []int32 {
-	t.leaveInline()
+	if t.inline != nil {
+		return t.inline.find(keys, out)
+	}
 	return t.byteTable.find(t.encode(keys), out)
 }
 
 func (t *collatedTable) finder() finder {
-	t.leaveInline()
-	return &collatedTable{byteTable: t.byteTable.finder().(*byteTable), column: t.column}
+	f := &collatedTable{byteTable: t.byteTable.finder().(*byteTable), column: t.column}
+	if t.inline != nil {
+		f.inline = t.inline.finder()
+	}
+	return f
 }
 
-// leaveInline moves the keys of the inline table, if it is still used, to the byteTable. They keep their numbers.
+// leaveInline moves the keys of the inline table to the byteTable. They keep their numbers.
 func (t *collatedTable) leaveInline() {
-	if t.inline == nil {
-		return
-	}
-	byNumber := make([]inlineKey, t.inline.used)
-	for _, s := range t.inline.slots {
-		if s.id != 0 {
-			byNumber[s.id-1] = s.inlineKey
-		}
-	}
 	var kept byteKeys
-	for _, k := range byNumber {
-		kept.data = k.appendTo(kept.data)
+	t.inline.each(func(key []byte) {
+		if key != nil {
+			kept.data = append(append(kept.data, key...), keyEnd)
+		}
 		kept.ends = append(kept.ends, len(kept.data))
-	}
+	})
 	t.inline = nil
-	t.byteTable.insert(&batchKeys{rows: len(byNumber), bytes: &kept}, 0, nil, nil)
+	t.byteTable.insert(&batchKeys{rows: len(kept.ends), bytes: &kept}, 0, nil, nil)
 }

@@ -22,8 +22,8 @@ import (
 //   - lanes: up to maxPackedColumns columns that share a word, see lane: short strings, integers that do not need all of one. What each gets of it
 //     depends on the values that come.
 //   - a tuple: up to maxWords columns of a word each, and a word of NULL marks.
-//   - a string: one column of strings of any length, where nobody asks the grouper to Find.
-//   - names: lanes, or a tuple, whose strings have numbers, see stringInterner, where the same holds.
+//   - a string: one column of strings of any length.
+//   - names: lanes, or a tuple, whose strings have numbers, see stringInterner, where nobody asks the grouper to Find.
 //   - bytes: everything else, serialized.
 //
 // A grouper begins with the first form that the types allow and goes on to the next for good when it meets a value that is
@@ -139,6 +139,8 @@ func NewGrouperFor(types []*tipb.FieldType, x *expr.Context) (*Grouper, error) {
 		g.become(formBytes)
 	case inLanes:
 		g.become(formLanes)
+	case !inWords && len(types) == 1 && g.cols[0].isText():
+		g.become(formString)
 	case !inWords:
 		g.become(formBytes)
 	case len(types) == 1:
@@ -438,7 +440,7 @@ func (g *Grouper) promote(cols []arrow.Array) {
 		g.become(formNames)
 	case g.named && g.form == formTuple:
 		g.become(formNames)
-	case g.named && g.form == formWord:
+	case g.form == formWord:
 		g.become(formString)
 	default:
 		g.become(formBytes)

@@ -2,23 +2,33 @@ package agg
 
 import (
 	"encoding/binary"
+	"math"
 	"math/bits"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/textbatch"
 	"github.com/scree-db/scree/internal/simd"
 )
 
-// inlineTable is a hash table that stores short strings in its slots. A lookup compares three integers, and does not follow a
-// reference to the string. A stringTable uses it until a string is too long or the table too large.
+// inlineTable is a hash table that stores short strings, or their sort keys, in its slots. A lookup compares three integers, and
+// does not follow a reference to the string. Real text has a few long strings among the short ones. A second table numbers these,
+// and their slots hold that number. The tables of text use an inlineTable until long strings are common, or it is too large.
 type inlineTable struct {
 	column keyColumn
 	slots  []inlineSlot
 	used   int
-	keys   []inlineKey // of the current batch
+	long   *byteTable // nil until a long string is inserted
+	// The strings that were inserted, and the bytes of the long ones, including repetitions.
+	rows, longBytes int
+
+	// Of the current batch:
+	keys     []inlineKey
+	longKeys byteKeys
+	longRows []int32
 }
 
 // inlineKey holds a string's bytes in little-endian order, padded with zeros. The last byte is the length.
@@ -38,13 +48,21 @@ const (
 	// Tables below sparseSlotsMax have sparseRatio slots for each key, because every row of a displaced key needs a second lookup.
 	sparseSlotsMax = 1 << 10
 	sparseRatio    = 8
+	// longBytesPerRow is the mean size of long strings, over all rows, above which their second lookup and copy do not pay off.
+	longBytesPerRow = 8
+	// longTextBytes is the mean length of text at which even compact sort keys are too long.
+	longTextBytes = 3 * inlineStringMax
+	// rowsPerInlineGroup is the size of groups from which a table may exceed inlineGroupsMax.
+	rowsPerInlineGroup = 4
 )
 
 // inlineGroupsMax limits the table, whose slots take four times the memory of hashSlots. It is a variable for tests.
 var inlineGroupsMax = 1 << 17
 
-// inlineNull has a length that no inline string has.
+// The keys of NULL and of long strings have lengths that no inline string has.
 var inlineNull = inlineKey{high: inlineKeyBytes << lengthShift}
+
+const longMark = (inlineKeyBytes + 1) << lengthShift
 
 // inlineMasks selects the bytes of a string, by its length.
 var inlineMasks = func() (masks [inlineKeyBytes]inlineKey) {
@@ -61,51 +79,68 @@ func (k inlineKey) hash() uint64 {
 	return a ^ b
 }
 
-// appendTo appends the string of a key that is not NULL.
-func (k inlineKey) appendTo(dst []byte) []byte {
-	end := len(dst) + int(k.high>>lengthShift)
-	for _, w := range [...]uint64{k.low, k.middle, k.high} {
-		dst = binary.LittleEndian.AppendUint64(dst, w)
-	}
-	return dst[:end]
-}
-
-func newInlineTable(trimmed bool) *inlineTable {
-	return &inlineTable{column: keyColumn{trimmed: trimmed}, slots: make([]inlineSlot, minSlots)}
+func newInlineTable(c keyColumn) *inlineTable {
+	return &inlineTable{column: c, slots: make([]inlineSlot, minSlots)}
 }
 
 func (t *inlineTable) size() int64 {
-	return int64(inlineSlotBytes*len(t.slots) + inlineKeyBytes*cap(t.keys))
+	n := int64(inlineSlotBytes*len(t.slots) + inlineKeyBytes*cap(t.keys) + cap(t.longKeys.data))
+	if t.long != nil {
+		n += t.long.size()
+	}
+	return n
 }
 
-// setBatch encodes the strings of a batch. It returns false if the table cannot hold them.
-func (t *inlineTable) setBatch(a *array.Binary, valid []byte) bool {
-	if t.used > inlineGroupsMax || a.Len() > inlineGroupsMax {
-		return false
+// finder returns a table with the same keys, and its own memory for batches.
+func (t *inlineTable) finder() *inlineTable {
+	f := &inlineTable{column: t.column, slots: t.slots, used: t.used}
+	if t.long != nil {
+		f.long = t.long.finder().(*byteTable)
 	}
-	t.keys = resize(t.keys, a.Len())
+	return f
+}
+
+// setBatch encodes the strings of a batch, except for the long ones, which it lists. It returns false as soon as these have more
+// than longBytes.
+func (t *inlineTable) setBatch(a *array.Binary, valid []byte, longBytes int) bool {
+	t.keys, t.longRows = resize(t.keys, a.Len()), t.longRows[:0]
+	t.longKeys.data, t.longKeys.ends = t.longKeys.data[:0], t.longKeys.ends[:0]
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
-	first := 0
-	if valid == nil && a.Len() > 0 {
-		first = putInlineKeys(t.keys, offsets, data, t.column.trimmed)
+	var text *textbatch.Keys
+	if t.column.isCollated() {
+		text = t.column.text.Keys(data)
+		defer text.Release()
 	}
-	for i := first; i < len(t.keys); i++ {
-		if !column.IsValid(valid, i) {
-			t.keys[i] = inlineNull
+	for i := 0; i < len(t.keys); i++ {
+		if text != nil {
+			i += putInlineSortKeys(t.keys[i:], offsets[i:], offsets[0], text)
+		} else {
+			i += putInlineKeys(t.keys[i:], offsets[i:], data, t.column.trimmed)
+		}
+		if i == len(t.keys) || !column.IsValid(valid, i) {
 			continue
 		}
-		from, to := t.column.bounds(offsets, data, i)
-		n := to - from
-		if n > inlineStringMax {
+		s := a.Value(i)
+		if text != nil {
+			s = text.Of(offsets[i]-offsets[0], offsets[i+1]-offsets[0])
+		} else if t.column.trimmed {
+			s = value.TrimSpaces(s)
+		}
+		switch {
+		case len(s) <= inlineStringMax:
+			var padded [inlineKeyBytes]byte
+			t.keys[i] = newInlineKey(&padded, copy(padded[:], s))
+		case len(t.longKeys.data)+len(s) > longBytes:
 			return false
+		default:
+			t.longKeys.data = append(t.longKeys.data, s...)
+			t.longKeys.ends, t.longRows = append(t.longKeys.ends, len(t.longKeys.data)), append(t.longRows, int32(i))
 		}
-		var padded [inlineKeyBytes]byte
-		if from+inlineKeyBytes <= len(data) {
-			padded = [inlineKeyBytes]byte(data[from:])
-		} else {
-			copy(padded[:], data[from:to])
+	}
+	for i := 0; valid != nil && i < len(t.keys); i++ {
+		if !column.IsValid(valid, i) {
+			t.keys[i] = inlineNull
 		}
-		t.keys[i] = newInlineKey(&padded, n)
 	}
 	return true
 }
@@ -127,20 +162,16 @@ func putInlineKeys(keys []inlineKey, offsets []int32, data []byte, trimmed bool)
 	return len(keys)
 }
 
-// setKeys is setBatch for serialized keys.
-func (t *inlineTable) setKeys(keys *byteKeys) bool {
-	if max(t.used, len(keys.ends)) > inlineGroupsMax {
-		return false
-	}
-	t.keys, keys.data = resize(t.keys, len(keys.ends)), slices.Grow(keys.data, inlineKeyBytes)
-	from := 0
-	for i, to := range keys.ends {
-		if to-from > inlineStringMax {
-			return false
+// putInlineSortKeys is putInlineKeys for a collation. The text begins at the offset base.
+func putInlineSortKeys(keys []inlineKey, offsets []int32, base int32, text *textbatch.Keys) int {
+	for i := range keys {
+		key, ok := text.Translated(offsets[i]-base, offsets[i+1]-base)
+		if !ok || len(key) > inlineStringMax {
+			return i
 		}
-		t.keys[i], from = newInlineKey((*[inlineKeyBytes]byte)(keys.data[from:from+inlineKeyBytes]), to-from), to
+		keys[i] = newInlineKey((*[inlineKeyBytes]byte)(key[:inlineKeyBytes]), len(key))
 	}
-	return true
+	return len(keys)
 }
 
 // newInlineKey returns the key of the first n bytes.
@@ -153,26 +184,70 @@ func newInlineKey(padded *[inlineKeyBytes]byte, n int) inlineKey {
 	}
 }
 
-// insert is table.insert for the batch that setBatch or setKeys has accepted.
-func (t *inlineTable) insert(out []uint32, fresh []int32) ([]uint32, []int32) {
+// insert is table.insert. If ok is false, the batch does not suit the table, which is unchanged.
+func (t *inlineTable) insert(keys *batchKeys, out []uint32, fresh []int32) (_ []uint32, _ []int32, ok bool) {
+	rows := t.rows + keys.rows
+	beginsLong := t.rows == 0 && len(keys.strings.ValueBytes()) > longTextBytes*rows
+	if beginsLong || keys.rows > inlineGroupsMax || t.used > max(inlineGroupsMax, t.rows/rowsPerInlineGroup) ||
+		!t.setBatch(keys.strings, keys.valid, longBytesPerRow*rows-t.longBytes) {
+		return out, fresh, false
+	}
+	t.rows, t.longBytes = rows, t.longBytes+len(t.longKeys.data)
+	if len(t.longRows) > 0 {
+		if t.long == nil {
+			t.long = newByteTable()
+		}
+		out, _ = t.long.insert(&batchKeys{rows: len(t.longRows), bytes: &t.longKeys}, 0, out[:0], nil)
+		setLongKeys(t, out)
+	}
 	out = resize(out, len(t.keys))
 	var missed [missedMax]int32
 	for from := 0; from < len(t.keys); from += missedMax {
 		piece := t.keys[from:min(from+missedMax, len(t.keys))]
-		for _, at := range missed[:t.lookup(piece, out[from:], &missed)] {
+		for _, at := range missed[:lookUpInline(t.slots, piece, 1, out[from:], &missed)] {
 			row, next := from+int(at), uint32(t.used)
 			if out[row] = t.number(t.keys[row]); out[row] == next {
 				fresh = append(fresh, int32(row))
 			}
 		}
 	}
-	return out, fresh
+	return out, fresh, true
 }
 
-// lookup writes the numbers of the keys that are in their first slots, lists the other keys, and returns their count. It has no
-// data-dependent branch, so that cache misses overlap.
-func (t *inlineTable) lookup(keys []inlineKey, out []uint32, missed *[missedMax]int32) (n int) {
-	slots, mask := t.slots, uint64(len(t.slots)-1)
+// find is finder.find.
+func (t *inlineTable) find(keys *batchKeys, out []int32) []int32 {
+	t.setBatch(keys.strings, keys.valid, math.MaxInt)
+	first := len(out)
+	if t.long != nil {
+		out = t.long.find(&batchKeys{rows: len(t.longRows), bytes: &t.longKeys}, out)
+		setLongKeys(t, out[first:])
+	} else {
+		for _, row := range t.longRows {
+			t.keys[row] = inlineKey{high: longMark}
+		}
+	}
+	out = slices.Grow(out[:first], len(t.keys))[:first+len(t.keys)]
+	var missed [missedMax]int32
+	for from := 0; from < len(t.keys); from += missedMax {
+		piece, found := t.keys[from:min(from+missedMax, len(t.keys))], out[first+from:]
+		for _, at := range missed[:lookUpInline(t.slots, piece, 0, found, &missed)] {
+			found[at] = int32(t.slotOf(piece[at]).id) - 1
+		}
+	}
+	return out
+}
+
+// setLongKeys completes the keys of a batch with the numbers of its long strings. No slot has the number -1.
+func setLongKeys[N int32 | uint32](t *inlineTable, numbers []N) {
+	for k, row := range t.longRows {
+		t.keys[row] = inlineKey{low: uint64(numbers[k]), high: longMark}
+	}
+}
+
+// lookUpInline writes the number in the first slot of each key, or -1 if that is free. It lists the keys whose slot has another
+// key, or is free and listFree is 1, and returns their count. It has no data-dependent branch, so that cache misses overlap.
+func lookUpInline[N int32 | uint32](slots []inlineSlot, keys []inlineKey, listFree uint64, out []N, missed *[missedMax]int32) int {
+	mask, n := uint64(len(slots)-1), 0
 	out = out[:len(keys)]
 	var hashes [missedMax]uint64
 	for i, k := range keys {
@@ -183,9 +258,9 @@ func (t *inlineTable) lookup(keys []inlineKey, out []uint32, missed *[missedMax]
 		s := &slots[hashes[i]&mask]
 		differs := (s.low ^ k.low) | (s.middle ^ k.middle) | (s.high ^ k.high)
 		if s.id == 0 {
-			differs = 1
+			differs = listFree
 		}
-		out[i], missed[n&(missedMax-1)] = s.id-1, int32(i)
+		out[i], missed[n&(missedMax-1)] = N(s.id-1), int32(i)
 		miss := 0
 		if differs != 0 {
 			miss = 1
@@ -224,18 +299,26 @@ func (t *inlineTable) slotOf(k inlineKey) *inlineSlot {
 	}
 }
 
-// stringHashes returns the hashes that a stringTable has for the keys, by number, and the number of NULL plus 1, or 0.
-func (t *inlineTable) stringHashes() (hashes []uint64, null uint32) {
-	hashes = make([]uint64, t.used)
-	var padded [inlineKeyBytes]byte
+// each calls visit for all keys in the order of their numbers. The key is nil for NULL, and valid only during the call.
+func (t *inlineTable) each(visit func(key []byte)) {
+	byNumber := make([]inlineKey, t.used)
 	for _, s := range t.slots {
-		switch {
-		case s.id == 0:
-		case s.inlineKey == inlineNull:
-			null = s.id
-		default:
-			hashes[s.id-1] = xxh3.Hash(s.appendTo(padded[:0]))
+		if s.id != 0 {
+			byNumber[s.id-1] = s.inlineKey
 		}
 	}
-	return hashes, null
+	var padded [inlineKeyBytes]byte
+	for _, k := range byNumber {
+		switch k.high {
+		case inlineNull.high:
+			visit(nil)
+		case longMark:
+			visit(t.long.at(uint32(k.low)))
+		default:
+			for i, w := range [...]uint64{k.low, k.middle, k.high} {
+				binary.LittleEndian.PutUint64(padded[8*i:], w)
+			}
+			visit(padded[:k.high>>lengthShift])
+		}
+	}
 }

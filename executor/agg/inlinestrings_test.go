@@ -3,6 +3,8 @@ package agg
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -15,42 +17,59 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// Groups keep their numbers while their strings are inline, and after a long string or the table's size has ended that.
+// Groups keep their numbers, and are found, while their strings are inline, and after long or many strings have ended that.
 func TestInlineStringsMatchSerializedKeys(t *testing.T) {
 	defer func(limit int) { inlineGroupsMax = limit }(inlineGroupsMax)
 	inlineGroupsMax = 1000
 	serialized := &expr.Context{Flags: optimization.Set{}.With(optimization.PackedKeys).Flags}
-	for seed := range uint64(100) {
+	var inlineWithLong, left int
+	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 5))
-		types := []*tipb.FieldType{{Tp: column.TypeVarchar, Collate: []int32{-63, -46}[rng.IntN(2)]}}
+		types := []*tipb.FieldType{{Tp: column.TypeVarchar, Collate: []int32{-63, -46, -45, -255}[rng.IntN(4)]}}
 		inline, err := NewGrouper(types)
 		require.NoError(t, err)
-		inline.NameStrings()
 		reference, err := NewGrouperFor(types, serialized)
 		require.NoError(t, err)
-		var batches []arrow.Array
-		for range 6 {
-			batches = append(batches, similarStrings(rng, types[0], inlineStringMax+rng.IntN(8)/7))
+		batch := func() []arrow.Array {
+			return []arrow.Array{similarStrings(rng, types[0], inlineStringMax+[]int{0, 1, 3, 20}[rng.IntN(4)])}
 		}
-		for _, a := range append(batches, batches...) {
-			cols := []arrow.Array{a}
-			require.Equal(t, reference.Group(cols, a.Len(), nil), inline.Group(cols, a.Len(), nil), seed)
+		batches := [][]arrow.Array{batch(), batch(), batch(), batch()}
+		for _, cols := range append(batches, batches...) {
+			require.Equal(t, reference.Group(cols, cols[0].Len(), nil), inline.Group(cols, cols[0].Len(), nil), seed)
+			for _, probe := range [][]arrow.Array{batch(), batches[0]} {
+				require.Equal(t, reference.Find(probe, probe[0].Len(), nil), inline.Finder().Find(probe, probe[0].Len(), nil), seed)
+			}
+		}
+		switch table := inlineTableOf(inline); {
+		case table == nil:
+			left++
+		case table.long != nil:
+			inlineWithLong++
 		}
 	}
+	require.Greater(t, min(inlineWithLong, left), 20)
 }
 
-// similarStrings returns NULLs and strings that differ only in their length or in one byte, which may be a zero or a space.
+func inlineTableOf(g *Grouper) *inlineTable {
+	if collated, ok := g.table.(*collatedTable); ok {
+		return collated.inline
+	}
+	return g.table.(*stringTable).inline
+}
+
+// similarStrings returns NULLs and strings that differ only in their length or in one character, which may be a zero or a space.
 func similarStrings(rng *rand.Rand, ft *tipb.FieldType, longest int) arrow.Array {
 	b := column.NewBuilder(ft, 0)
+	others := strings.Split("\x00, ,\x0f,\x10,a,A,b,ß,é,Й,中,😀,\xff", ",")
 	for range 1 + rng.IntN(700) {
-		s := make([]byte, rng.IntN(longest+1))
+		s := slices.Repeat([]string{[]string{"\x00", "e"}[rng.IntN(2)]}, rng.IntN(longest+1))
 		if len(s) > 0 {
-			s[rng.IntN(len(s))] = "\x00 \x0f\x10abcdefghi\xff"[rng.IntN(14)]
+			s[rng.IntN(len(s))] = others[rng.IntN(len(others))]
 		}
 		if rng.IntN(20) == 0 {
 			b.AppendNull()
 		} else {
-			b.AppendBytes(s)
+			b.AppendBytes([]byte(strings.Join(s, "")))
 		}
 	}
 	return b.Array()

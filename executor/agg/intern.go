@@ -172,12 +172,8 @@ func (g *Grouper) NameStrings() {
 	g.narrow = g.newNarrowKeys()
 	g.named = len(g.cols) <= maxPackedColumns &&
 		!slices.ContainsFunc(g.cols, func(c keyColumn) bool { return !c.fitsWord() && !c.isText() })
-	switch {
-	case !g.named || g.form != formBytes:
-	case len(g.cols) > 1:
+	if g.named && g.form == formBytes {
 		g.become(formNames)
-	default:
-		g.become(formString)
 	}
 }
 

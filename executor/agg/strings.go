@@ -21,7 +21,8 @@ type stringTable struct {
 }
 
 func newStringTable(strings *column.Builder, trimmed bool) *stringTable {
-	return &stringTable{hashSlots: newHashSlots(), inline: newInlineTable(trimmed), strings: strings, trimmed: trimmed}
+	inline := newInlineTable(keyColumn{trimmed: trimmed})
+	return &stringTable{hashSlots: newHashSlots(), inline: inline, strings: strings, trimmed: trimmed}
 }
 
 func (t *stringTable) size() int64 {
@@ -31,13 +32,18 @@ func (t *stringTable) size() int64 {
 	return t.hashSlots.size()
 }
 
-// leaveInline moves the keys of the inline table, if it is still used, to hashSlots.
+// leaveInline moves the keys of the inline table to hashSlots.
 func (t *stringTable) leaveInline() {
-	if t.inline != nil {
-		t.hashes, t.null = t.inline.stringHashes()
-		t.rehash(len(t.inline.slots))
-		t.inline = nil
-	}
+	t.hashes = make([]uint64, 0, t.inline.used)
+	t.inline.each(func(key []byte) {
+		hash := xxh3.Hash(key)
+		if key == nil { // NULL must not be found as the empty string
+			hash, t.null = 0, uint32(len(t.hashes)+1)
+		}
+		t.hashes = append(t.hashes, hash)
+	})
+	t.rehash(len(t.inline.slots))
+	t.inline = nil
 }
 
 func (t *stringTable) trim(s []byte) []byte {
@@ -91,10 +97,12 @@ func (t *stringTable) probe(a *array.Binary, s []byte, k, stored int, fresh []in
 }
 
 func (t *stringTable) insert(keys *batchKeys, next int, out []uint32, fresh []int32) ([]uint32, []int32) {
-	if t.inline != nil && t.inline.setBatch(keys.strings, keys.valid) {
-		return t.inline.insert(out, fresh)
+	if t.inline != nil {
+		if out, fresh, ok := t.inline.insert(keys, out, fresh); ok {
+			return out, fresh
+		}
+		t.leaveInline()
 	}
-	t.leaveInline()
 	rows := t.list(keys.strings, keys.valid)
 	t.hashAndPrefetch(keys.strings, rows)
 	out = resize(out, keys.rows)
@@ -128,7 +136,9 @@ func (t *stringTable) insert(keys *batchKeys, next int, out []uint32, fresh []in
 }
 
 func (t *stringTable) find(keys *batchKeys, out []int32) []int32 {
-	t.leaveInline()
+	if t.inline != nil {
+		return t.inline.find(keys, out)
+	}
 	rows := t.list(keys.strings, keys.valid)
 	t.hashAndPrefetch(keys.strings, rows)
 	first := len(out)
@@ -145,6 +155,8 @@ func (t *stringTable) find(keys *batchKeys, out []int32) []int32 {
 }
 
 func (t *stringTable) finder() finder {
-	t.leaveInline()
+	if t.inline != nil {
+		return &stringTable{inline: t.inline.finder()}
+	}
 	return &stringTable{hashSlots: t.hashSlots.withoutScratch(), strings: t.strings, trimmed: t.trimmed, null: t.null}
 }

@@ -588,9 +588,9 @@ func newByteTable() *byteTable { return &byteTable{hashSlots: newHashSlots(), st
 
 func (t *byteTable) size() int64 { return t.hashSlots.size() + int64(cap(t.data)+8*cap(t.starts)) }
 
-func (t *byteTable) equal(id uint32, key []byte) bool {
-	return bytes.Equal(t.data[t.starts[id]:t.starts[id+1]], key)
-}
+func (t *byteTable) at(id uint32) []byte { return t.data[t.starts[id]:t.starts[id+1]] }
+
+func (t *byteTable) equal(id uint32, key []byte) bool { return bytes.Equal(t.at(id), key) }
 
 // look hashes the keys of a batch and fetches their slots.
 func (t *byteTable) look(keys *byteKeys) {

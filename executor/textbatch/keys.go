@@ -23,6 +23,8 @@ const (
 	failedShare = 8
 	// paddedBytes is the most that a kernel reads.
 	paddedBytes = windowBytes + blockBytes + 3
+	// SpareBytes may be read beyond the end of a key from Translated.
+	SpareBytes = 24
 )
 
 // chunk describes the translation of chunkBytes of a window.
@@ -49,7 +51,7 @@ type Keys struct {
 
 	// text has the window and then spaces.
 	text      [paddedBytes]byte
-	keys      [wideKeyMax*paddedBytes + 8]byte // an invalid byte may get the longest key
+	keys      [wideKeyMax*paddedBytes + SpareBytes]byte // an invalid byte may get the longest key
 	chunks    [windowBytes/chunkBytes + 2]chunk
 	positions [paddedBytes]position
 }
@@ -73,7 +75,7 @@ func (k *Keys) Release() {
 
 // Of returns the key of data[from:to]. It is valid until the next call.
 func (k *Keys) Of(from, to int32) []byte {
-	if key, ok := k.translated(from, to); ok {
+	if key, ok := k.Translated(from, to); ok {
 		return key
 	}
 	k.scratch = k.table.coll.AppendKey(k.scratch[:0], k.data[from:to])
@@ -82,15 +84,15 @@ func (k *Keys) Of(from, to int32) []byte {
 
 // Prefix returns the value.KeyPrefix of data[from:to]. If it is exact, it determines the key.
 func (k *Keys) Prefix(from, to int32) (_ uint64, exact bool) {
-	if key, ok := k.translated(from, to); ok {
+	if key, ok := k.Translated(from, to); ok {
 		exact = len(key) == 0 || len(key) <= 8 && key[len(key)-1] != 0
 		return binary.BigEndian.Uint64(key[:8]) &^ (math.MaxUint64 >> (8 * len(key))), exact
 	}
 	return value.KeyPrefix(k.table.coll, k.data[from:to], 0, math.MaxUint64, &k.scratch), false
 }
 
-// translated is Of for the strings that the kernel translates. Their keys have a spare capacity of at least eight bytes.
-func (k *Keys) translated(from, to int32) (key []byte, ok bool) {
+// Translated is Of for the strings that the kernel translates. Their keys have a spare capacity of at least SpareBytes.
+func (k *Keys) Translated(from, to int32) (key []byte, ok bool) {
 	for k.table.pad && to > from && k.data[to-1] == ' ' {
 		to--
 	}

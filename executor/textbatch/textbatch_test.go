@@ -108,7 +108,7 @@ func TestKernelTranslatesCommonText(t *testing.T) {
 	for _, id := range commonCollations {
 		for _, alphabet := range alphabets[:10] {
 			k := tableOf(t, id).Keys([]byte(alphabet))
-			_, ok := k.translated(0, int32(len(alphabet)))
+			_, ok := k.Translated(0, int32(len(alphabet)))
 			require.Equal(t, simd.Accelerated(), ok, "%d: %s", id, alphabet)
 			k.Release()
 		}
