@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
@@ -75,12 +76,25 @@ func (c *chars) substringFilter(literal []byte) rowFilter {
 	return nil
 }
 
-// newSearch returns a search for the longest literal after a '%' of the constant pattern, or nil. A pattern that begins with
-// text needs none, because that rejects most strings at once.
+// initialFilter returns a filter for the strings whose first character equals that of a part, or nil. Bytes need none.
+func (c *chars) initialFilter(p likePart) rowFilter {
+	if c.folder == nil || p.any != nil && p.any[0] {
+		return nil
+	}
+	r, _ := utf8.DecodeRune(p.text)
+	initial := []byte(string(r))
+	if len(c.folder.coll.AppendKey(nil, initial)) == 0 { // a space has no key of its own, but other characters may equal it
+		return nil
+	}
+	return equalityFilter(c.folder.coll, initial)
+}
+
+// newSearch returns a filter for the first character of the constant pattern. If that is '%', it returns a search for the longest
+// literal. The result may be nil.
 func (n *likeNode) newSearch() rowFilter {
 	parts := parseLike(n.last, n.escape, n.chars)
-	if len(parts) < 2 || len(parts[0].text) > 0 {
-		return nil
+	if len(parts[0].text) > 0 {
+		return n.chars.initialFilter(parts[0])
 	}
 	var literal []byte
 	for _, p := range parts[1:] {
@@ -90,7 +104,7 @@ func (n *likeNode) newSearch() rowFilter {
 			}
 		}
 	}
-	if len(parts) == 2 && n.chars.folder == nil { // a suffix of bytes is compared faster
+	if len(parts) == 1 || len(parts) == 2 && n.chars.folder == nil { // a suffix of bytes is compared faster
 		return nil
 	}
 	return n.chars.substringFilter(literal)
@@ -124,6 +138,8 @@ func selectFiltered(x *Context, col *columnNode, test stringTest, invert bool, p
 }
 
 // withPrefilter returns a kernel that calls run only for the candidates in argument arg. The other rows get the result of missed.
+//
+//go:noinline
 func withPrefilter(run kernel, arg int, missed func() int64, prepare func() rowFilter) kernel {
 	p := &prefilter{prepare: prepare}
 	return func(f *frame, rows rowset) error {

@@ -37,11 +37,13 @@ func TestTextKernelsMatchEvaluation(t *testing.T) {
 		result, input := &tipb.FieldType{Tp: column.TypeLongLong, Flen: 1, Collate: text.Collate}, []*tipb.FieldType{text}
 		pattern := constant(`%(` + letter + `{1,3}[%_]){0,2}` + letter + `{0,2}%?`)
 		like := call(tipb.ScalarFuncSig_LikeSig, result, colRef(0), pattern, intConst('\\'))
+		prefix := call(tipb.ScalarFuncSig_LikeSig, result, colRef(0), constant(letter+`{1,2}%?`), intConst('\\'))
 		y := constant(letter + `{0,2}`)
 		in := call(tipb.ScalarFuncSig_InString, result, colRef(0), y, constant(letter+`{0,3}`))
 		positive := func(e *tipb.Expr) *tipb.Expr { return call(tipb.ScalarFuncSig_GTInt, boolType, e, intConst(0)) }
 		for _, cond := range []*tipb.Expr{
 			like, call(tipb.ScalarFuncSig_UnaryNotInt, boolType, like), in, call(tipb.ScalarFuncSig_UnaryNotInt, boolType, in),
+			prefix, call(tipb.ScalarFuncSig_UnaryNotInt, boolType, prefix),
 			positive(call(tipb.ScalarFuncSig_Locate2ArgsUTF8, result, y, colRef(0))),
 			positive(call(tipb.ScalarFuncSig_InstrUTF8, result, colRef(0), y)),
 			call(tipb.ScalarFuncSig_EQString, result, colRef(0), y),

@@ -22,10 +22,10 @@ func (b Bounds) union(o Bounds) Bounds { return Bounds{min(b.low, o.low), min(b.
 
 // Bounds returns what the first two bytes of s tell of its key. t may be nil.
 func (t *Table) Bounds(s []byte) Bounds {
-	if t == nil || len(s) < 2 || s[0] >= 0xe0 && (len(s) == 2 || s[2]&0xc0 != 0x80) {
+	if t == nil || len(s) == 0 || s[0] >= 0xe0 && (len(s) <= 2 || s[2]&0xc0 != 0x80) {
 		return Bounds{}
 	}
-	return t.bounds[uint16(s[0])<<8|uint16(s[1])]
+	return t.bounds[uint16(s[0])<<8|uint16(s[min(1, len(s)-1)])] // a repeated first byte is no continuation byte
 }
 
 // Filter removes from rows some whose strings have none of the prefixes (value.KeyPrefix). Row i is data[offsets[i]:offsets[i+1]].
