@@ -27,6 +27,8 @@ func constantDivisor(n node) (_ uint64, ok bool) {
 }
 
 // bindDivideInts binds DIV, or % if remainder is set. row is the general implementation.
+//
+//go:noinline
 func bindDivideInts(row rowFn, remainder bool) func(*frame) (kernel, error) {
 	return func(f *frame) (kernel, error) {
 		d, ok := constantDivisor(f.nums[1])

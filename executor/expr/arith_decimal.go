@@ -92,6 +92,8 @@ func (v *vec) to128(i int, factor int64) decimal128.Num {
 }
 
 // add128s needs no check: fits128 held for both arguments.
+//
+//go:noinline
 func add128s(op func(a, b decimal128.Num) decimal128.Num, fa, fb int64) kernel {
 	return func(f *frame, rows rowset) error {
 		a, b, out := f.a[0], f.a[1], f.out.d128

@@ -23,6 +23,8 @@ func bindReal(symbol byte, row rowFn) func(*frame) (kernel, error) {
 }
 
 // bindUnaryReal is bindReal for a function of one argument. fn must return an infinity or NaN wherever row fails or returns NULL.
+//
+//go:noinline
 func bindUnaryReal(fn func(float64) float64, row rowFn) func(*frame) (kernel, error) {
 	return func(*frame) (kernel, error) {
 		slow := eachRow(row)

@@ -148,6 +148,8 @@ func intDigits(n node) int {
 }
 
 // widened multiplies by a power of ten, for results of a kind that has room for all of them; nil: there is no such loop.
+//
+//go:noinline
 func widened(to column.Kind, factor int64) kernel {
 	switch to {
 	case column.Decimal64:

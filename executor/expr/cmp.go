@@ -168,6 +168,8 @@ func compareAsInts(a, b *tipb.FieldType) bool {
 
 // compareInts compares integers of equal or mixed sign. A signed column is brought to unsigned order by flipping the
 // top bit; of mixed signs the signed side, if negative, is less.
+//
+//go:noinline
 func compareInts(op compareOp, ka, kb column.Kind) kernel {
 	flip := uint64(1 << 63)
 	if ka == column.Uint64 && kb == column.Uint64 {

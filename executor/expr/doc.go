@@ -19,6 +19,9 @@
 // what happens to lie there cannot raise an error. A kernel that cannot fail whatever the bits (function.total) is
 // run over NULL rows too, which keeps its loop dense.
 //
+// Small functions that return hot kernels are marked go:noinline. Go 1.26 copies the closure of an inlined function into its
+// caller, and inlines no calls in the copy, so each row would pay for calls such as rowset.at.
+//
 // # Conventions
 //
 // A selection that is nil means all rows; one that is empty, none: whoever makes a selection never returns nil for none.

@@ -56,6 +56,8 @@ func bindExtreme(f *frame, sign int) (kernel, error) {
 }
 
 // extremeOfTimes is the kernel for two times.
+//
+//go:noinline
 func extremeOfTimes(sign int) kernel {
 	return func(f *frame, rows rowset) error {
 		a, b, out := f.a[0], f.a[1], f.out.i64

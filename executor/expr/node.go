@@ -275,6 +275,8 @@ func liveRows(dst []int32, rows rowset, valid []byte) []int32 {
 const maxBatchBytes = value.MaxResultBytes
 
 // eachRow makes a kernel of a row function.
+//
+//go:noinline
 func eachRow(fn rowFn) kernel {
 	return func(f *frame, rows rowset) error {
 		n := rows.len()

@@ -42,6 +42,8 @@ func newRounding(unit uint64, mode roundMode) *rounding {
 
 // bindRounding binds a function that rounds its first argument to the number of fraction digits in an optional second argument, by
 // default 0. row is the general implementation for any decimal.
+//
+//go:noinline
 func bindRounding(mode roundMode, row rowFn) func(*frame) (kernel, error) {
 	return func(f *frame) (kernel, error) {
 		if run := bindIntegerQuotient(f, mode); run != nil {

@@ -290,6 +290,7 @@ func (r *rangeNode) intersect(o *rangeNode) bool {
 	return true
 }
 
+//go:noinline
 func selectReals(col *columnNode, y float64, op compareOp) selectFn {
 	return func(in *input, dst []int32) ([]int32, error) {
 		v, err := col.eval(in)
@@ -307,6 +308,7 @@ func selectReals(col *columnNode, y float64, op compareOp) selectFn {
 	}
 }
 
+//go:noinline
 func select128(col *columnNode, y decimal128.Num, op compareOp) selectFn {
 	return func(in *input, dst []int32) ([]int32, error) {
 		v, err := col.eval(in)
@@ -343,6 +345,8 @@ func selectStrings(f *frame, col *columnNode, y []byte, op compareOp) selectFn {
 
 // selectFilled is selectByTest for strings that must not be empty. With byLength, no character is ignorable, so their length
 // decides unless they end with a space.
+//
+//go:noinline
 func selectFilled(col *columnNode, test stringTest, byLength bool) selectFn {
 	byTest := selectByTest(col, test)
 	return func(in *input, dst []int32) ([]int32, error) {
@@ -404,6 +408,8 @@ func trimPadding(s []byte) []byte {
 }
 
 // selectByTest selects the rows of a string column that pass a test.
+//
+//go:noinline
 func selectByTest(col *columnNode, test stringTest) selectFn {
 	picked := pickedTest{test: test}
 	return func(in *input, dst []int32) ([]int32, error) {

@@ -171,6 +171,8 @@ func concatWSRow(f *frame, i int) error {
 }
 
 // caseRow converts case; strings of bytes stay as they are.
+//
+//go:noinline
 func caseRow(convert func(dst, s []byte) []byte, text bool) rowFn {
 	return func(f *frame, i int) error {
 		s := f.a[0].str(i)

@@ -13,6 +13,7 @@ func runes(s []byte, binary bool) int {
 	return runeCount(s)
 }
 
+//go:noinline
 func leftRow(binary bool) rowFn {
 	return func(f *frame, i int) error {
 		s := f.a[0].str(i)
@@ -20,6 +21,7 @@ func leftRow(binary bool) rowFn {
 	}
 }
 
+//go:noinline
 func rightRow(binary bool) rowFn {
 	return func(f *frame, i int) error {
 		s := f.a[0].str(i)
@@ -45,6 +47,8 @@ func reverseRow(binary bool) rowFn {
 }
 
 // substringRow counts positions from 1, or from the end if negative; 0 gives the empty string.
+//
+//go:noinline
 func substringRow(binary bool) rowFn {
 	return func(f *frame, i int) error {
 		s, pos := f.a[0].str(i), f.a[1].int(i)

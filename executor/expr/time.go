@@ -73,6 +73,8 @@ func bindYear(*frame) (kernel, error) {
 }
 
 // mapTemporal returns the kernel of a function of one temporal argument that neither fails nor warns.
+//
+//go:noinline
 func mapTemporal[T value.Time | value.Duration, R int | value.Time | value.Duration](fn func(T) R) kernel {
 	return func(f *frame, rows rowset) error {
 		v, out := f.a[0], f.out.i64

@@ -94,6 +94,8 @@ func (f *frame) shiftPays(rows rowset) bool {
 }
 
 // bindUnixTime binds UNIX_TIMESTAMP of a time. row is the general implementation.
+//
+//go:noinline
 func bindUnixTime(row rowFn) func(*frame) (kernel, error) {
 	return func(f *frame) (kernel, error) {
 		each, scale := eachRow(row), scaleOf(f.expr.FieldType)
