@@ -25,11 +25,17 @@ type topN struct {
 	*sorted
 	scan      Scan // the input, if it decodes columns on demand; else nil
 	pruneAt   int  // number of collected rows that triggers prune
+	loads     int  // batches for which the scan has decoded all columns since the last prune
 	threshold topNThreshold
 	showKeys  func(arrow.Array, Batch) // Env.SortKeys
 }
 
-const topNSlack = 1024
+const (
+	topNSlack = 1024
+	// loadRows is the number of rows that can be sorted in the time that a scan takes to decode the other columns of a batch. Below a
+	// selective filter, few rows come from many batches, and only an early prune gives the threshold that spares them.
+	loadRows = 256
+)
 
 func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 	if len(e.TopN.PartitionBy) > 0 {
@@ -146,7 +152,11 @@ func (t *topN) consume(ctx context.Context) error {
 		if len(t.runs) > runs {
 			t.threshold.lower(t.spilledBound())
 		}
-		if t.collected() >= t.pruneAt {
+		if t.scan != nil {
+			t.loads++
+		}
+		if t.collected() > t.limit && t.collected()+loadRows*t.loads >= t.pruneAt {
+			t.loads = 0
 			if err := t.prune(ctx); err != nil {
 				return err
 			}
