@@ -19,7 +19,6 @@ type cache struct {
 	hits, misses atomic.Uint64
 	deltas       atomic.Int64 // memory of deltas, which counts against max
 	borrowed     atomic.Int64 // memory of index builds, which does too
-	clock        atomic.Int64 // counts the calls of admits
 	crowded      atomic.Int64 // bytes of the extents that were offered when the budget had no room for them
 
 	mu     sync.Mutex
@@ -76,18 +75,20 @@ func (c *cache) get(s *slot) []byte {
 		c.misses.Add(1)
 		return nil
 	}
-	if now := c.clock.Load(); e.used.Load() != now {
-		e.used.Store(now)
-	}
 	c.hits.Add(1)
+	e.used.Store(c.clock())
 	return e.data
 }
+
+// clock counts all reads. If it counted only misses, unused extents, such as those of a dropped table, would not age while the
+// others are hit.
+func (c *cache) clock() int64 { return int64(c.hits.Load() + c.misses.Load()) }
 
 // put stores an admitted extent in its slot, unless the slot is taken or the budget has become too small.
 func (c *cache) put(x *extent, data []byte) {
 	s, p := &x.slot, &c.pools[x.class]
 	e := &cached{data: data, slot: s, pool: p}
-	e.used.Store(c.clock.Load())
+	e.used.Store(c.clock())
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	limit := c.limit()
@@ -160,7 +161,7 @@ func (c *cache) hasRoom(class extentClass, size int64) bool {
 func (c *cache) admits(class extentClass, size, previous int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := c.clock.Add(1)
+	now := c.clock()
 	var victim *cached
 	switch limit := c.limit(); {
 	case size > limit:

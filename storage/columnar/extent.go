@@ -98,7 +98,7 @@ func (c *storedColumn) load(cache *cache, block int, fill bool, scratch *readBuf
 func (e *extent) countMiss(cache *cache) bool {
 	n := e.misses.Add(1)
 	if n == 1 {
-		e.missed.Store(cache.clock.Load())
+		e.missed.Store(cache.clock())
 	}
 	return n == e.blocks+1
 }
@@ -172,7 +172,7 @@ func (c *storedColumn) explain(err error, at *blockPlace) error {
 // preload offers all extents of the column to the cache.
 func (c *storedColumn) preload(cache *cache) error {
 	for i := range c.extents {
-		if _, err := c.offer(cache, &c.extents[i], cache.clock.Load()); err != nil {
+		if _, err := c.offer(cache, &c.extents[i], cache.clock()); err != nil {
 			return err
 		}
 	}

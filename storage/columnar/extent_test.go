@@ -91,12 +91,36 @@ func TestCacheIsStableUnderLargeScans(t *testing.T) {
 	require.False(t, f.s.segments[0].columns["value"].isCached())
 }
 
+// Extents that are no longer read give way at the second scan of another table, however few others have missed meanwhile.
+func TestUnusedExtentsAgeByHits(t *testing.T) {
+	c := &cache{max: 100 * sampledEntries}
+	unused, hot, next := make([]extent, sampledEntries-1), make([]extent, 1), make([]extent, sampledEntries-1)
+	scan := func(extents []extent, times int) {
+		for i := range times * len(extents) {
+			e := &extents[i%len(extents)]
+			if e.blocks = 1; c.get(&e.slot) == nil && e.countMiss(c) && c.admits(e.class, 100, e.missed.Load()) {
+				c.put(e, make([]byte, 100))
+			}
+		}
+	}
+	scan(hot, 2)
+	scan(unused, 2)
+	scan(hot, 100)
+	scan(next, 1)
+	scan(make([]extent, 20), 1)
+	scan(hot, 1)
+	scan(next, 1)
+	for i := range next {
+		require.NotNil(t, next[i].slot.Load(), i)
+	}
+}
+
 // Text replaces only text once it has its share, although the cache has room.
 func TestCacheLimitsText(t *testing.T) {
 	c := &cache{max: 1000, textMax: 300}
 	extents := make([]extent, 12)
 	offer := func(e *extent) {
-		if c.admits(e.class, 100, c.clock.Load()) {
+		if c.admits(e.class, 100, c.clock()) {
 			c.put(e, make([]byte, 100))
 		}
 	}

@@ -151,7 +151,7 @@ func (s *Store) readIndex(x *storedIndex, reserve func(bytes int64) bool) ([]byt
 	if entry := e.slot.Load(); entry != nil {
 		return entry.data, nil
 	}
-	admitted := s.cache.admits(e.class, f.bytes, e.missed.Swap(s.cache.clock.Load()))
+	admitted := s.cache.admits(e.class, f.bytes, e.missed.Swap(s.cache.clock()))
 	if !admitted && !reserve(f.bytes) {
 		return nil, nil
 	}
