@@ -7,8 +7,11 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
+	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/priority"
+	"github.com/scree-db/scree/executor/textbatch"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/mvcc"
@@ -23,7 +26,24 @@ func (e *Endpoint) announce(ctx context.Context, req *coprocessor.Request) (*cop
 	if err != nil {
 		return nil, err
 	}
-	return new(coprocessor.Response), e.replicas.Announce(ctx, plan, req.Ranges)
+	if err := e.replicas.Announce(ctx, plan, req.Ranges); err != nil {
+		return nil, err
+	}
+	return new(coprocessor.Response), prepareCollations(plan.Executors[0].TblScan.GetColumns())
+}
+
+// prepareCollations builds the tables for the text of a large table before its first query.
+func prepareCollations(columns []*tipb.ColumnInfo) error {
+	for _, c := range columns {
+		if !value.IsBytewise(c.Collation) {
+			coll, err := value.CollatorByID(c.Collation)
+			if err != nil {
+				return err
+			}
+			textbatch.Prepare(coll)
+		}
+	}
+	return nil
 }
 
 // openRange implements replicas.Host.Open.

@@ -52,6 +52,14 @@ func For(c value.Collator) *Table {
 	return t.(*Table)
 }
 
+// Prepare builds all tables of a collation, which takes tens of milliseconds, so that the first query need not.
+func Prepare(c value.Collator) {
+	if t := For(c); t.wide != nil {
+		t.wide()
+		classesOf(c)
+	}
+}
+
 func newTable(c value.Collator) *Table {
 	t := &Table{coll: c, pad: c.PadSpace(), bounds: newBounds(c)}
 	if simd.Accelerated() {
