@@ -55,10 +55,12 @@ func appendKeyBytes(dst, s []byte, ft *tipb.FieldType) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !coll.KeyIsIdentity() {
-		s = coll.AppendKey(nil, s)
+	if coll.KeyIsIdentity() {
+		return memcmp.AppendBytes(dst, s), nil
 	}
-	return memcmp.AppendBytes(dst, s), nil
+	withKey := coll.AppendKey(dst, s) // the spare capacity of dst saves an allocation
+	both := memcmp.AppendBytes(withKey, withKey[len(dst):])
+	return append(both[:len(dst)], both[len(withKey):]...), nil
 }
 
 // AppendValue appends the compact form (flags 2,8,9...), as in default values and row format v1.

@@ -17,21 +17,29 @@ const (
 	arenaFirst = 512
 	arenaMost  = 256 << 10
 	arenaSpare = 4 // the part, 1/4, that a block has beyond what was used before
+	// arenaRoomShare is the part, 1/16, of a block that a buffer has at least.
+	arenaRoomShare = 16
 )
 
 // buffer returns an empty slice to append to, with some room. Its result goes to keep before the next call.
 func (a *arena) buffer() []byte {
-	if room := cap(a.block) - len(a.block); room < cap(a.block)/16 || room == 0 {
+	if room := cap(a.block) - len(a.block); room < cap(a.block)/arenaRoomShare || room == 0 {
 		a.block = make([]byte, 0, min(max(4*cap(a.block), arenaFirst), arenaMost))
 		a.allocated += cap(a.block)
 	}
 	return a.block[len(a.block):len(a.block)]
 }
 
-// keep ends a slice that began as buffer's result; one that grew beyond the block has memory of its own.
+// keep ends a slice that began as buffer's result. One that grew beyond the block has memory of its own. If a larger block would
+// have had room for it, this one ends, or else all later slices of that size would be allocated too.
 func (a *arena) keep(b []byte) []byte {
-	if n := len(a.block); len(b) <= cap(a.block)-n && len(b) > 0 && &b[0] == &a.block[:n+1][n] {
+	switch n := len(a.block); {
+	case len(b) == 0:
+	case len(b) <= cap(a.block)-n && &b[0] == &a.block[:n+1][n]:
 		a.block = a.block[:n+len(b)]
+		a.used += len(b)
+	case len(b) <= arenaMost/arenaRoomShare:
+		a.block = a.block[:cap(a.block)]
 		a.used += len(b)
 	}
 	return b[:len(b):len(b)]
