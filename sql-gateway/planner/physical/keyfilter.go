@@ -78,6 +78,9 @@ func (pl *Planner) filterKeys(j *Join, n *logical.Join) {
 // wholeFiltered is how many rows the inner side of an index join has at least for filters to be ready.
 const wholeFiltered = 64 << 10
 
+// wholePerOuterRow is the ratio of inner to outer rows from which a filter costs little beside the scan, even if it drops nothing.
+const wholePerOuterRow = 16
+
 // filterWhole gives an index join key filters for the case that it has too many keys to look them up, and reads all of the inner side: those that it has may
 // still be few of all. Such a scan also replaces lookups that would be cheaper only if all their rows were cached.
 func (pl *Planner) filterWhole(j *Join) {
@@ -92,13 +95,18 @@ func (pl *Planner) filterWhole(j *Join) {
 		}
 		most := math.Min(filterShare*pl.ValuesOf([]*scalar.Column{targets[i].Col}), MaxFilterRows)
 		for _, at := range filterPlaces(side.Whole, targets[i].Col) {
-			if at.reader.Scan.Rows >= pl.MinRows(wholeFiltered) && most > side.Path.Limit && pl.Enabled(optimization.RuntimeFilter) {
-				f := &KeyFilter{join: j, Key: key, Column: at.column}
-				pl.addFilter(at.reader, f)
-				side.Filters, side.FilterRows = append(side.Filters, f), max(side.FilterRows, int(most))
-				if s := at.reader.Scan; !s.Scan.Hints.Lookup && !pl.LocksRanges {
-					limit = min(limit, cost.ColdLookupsMax(pl.ScanCost(s.Scan), s.Rows, side.Path.Share, len(s.Scan.Cols)))
-				}
+			s, rows := at.reader.Scan, most
+			if len(keys) > 1 { // many outer rows may have few values in each column
+				rows = max(rows, min(s.Rows/wholePerOuterRow, MaxFilterRows))
+			}
+			if s.Rows < pl.MinRows(wholeFiltered) || rows <= side.Path.Limit || !pl.Enabled(optimization.RuntimeFilter) {
+				continue
+			}
+			f := &KeyFilter{join: j, Key: key, Column: at.column}
+			pl.addFilter(at.reader, f)
+			side.Filters, side.FilterRows = append(side.Filters, f), max(side.FilterRows, int(rows))
+			if most > side.Path.Limit && !s.Scan.Hints.Lookup && !pl.LocksRanges {
+				limit = min(limit, cost.ColdLookupsMax(pl.ScanCost(s.Scan), s.Rows, side.Path.Share, len(s.Scan.Cols)))
 			}
 		}
 	}
