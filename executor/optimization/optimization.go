@@ -113,7 +113,7 @@ func (e *UnknownError) Error() string { return fmt.Sprintf("unknown optimization
 
 // byName maps names to sets. "all" stands for every fast path and rule, and a removed optimization for none.
 var byName = func() map[string][]ID {
-	m := map[string][]ID{"all": All(), sizeThresholdsName: {SizeThresholds}, "native_lock": nil}
+	m := map[string][]ID{"all": All(), sizeThresholdsName: {SizeThresholds}, "native_lock": nil, "semi_join_to_aggregation": nil}
 	for _, id := range All() {
 		m[id.String()] = []ID{id}
 	}

@@ -39,7 +39,6 @@ const (
 	SemiToInnerJoin
 	SemiJoinPushdown
 	SemiJoinDeduplication
-	SemiJoinToAggregation
 	SemiJoinReduction
 	JoinBelowUnion
 	HashJoin
@@ -160,7 +159,6 @@ var ruleNames = [...]string{
 	SemiToInnerJoin:             "semi_to_inner_join",
 	SemiJoinPushdown:            "semi_join_pushdown",
 	SemiJoinDeduplication:       "semi_join_deduplication",
-	SemiJoinToAggregation:       "semi_join_to_aggregation",
 	SemiJoinReduction:           "semi_join_reduction",
 	JoinBelowUnion:              "join_below_union",
 	HashJoin:                    "hash_join",

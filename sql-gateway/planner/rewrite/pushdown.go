@@ -285,9 +285,6 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 	if n.Right, err = r.Push(n.Right, toRight); err != nil {
 		return nil, err
 	}
-	if grouped := r.try(optimization.SemiJoinToAggregation, func() logical.Node { return r.semiJoinToAggregation(n) }); grouped != nil {
-		return logical.NewSelect(grouped, dedup(above)), nil
-	}
 	if grouped := r.try(optimization.SemiJoinDeduplication, func() logical.Node { return r.deduplicateRightSide(n) }); grouped != nil {
 		n.Right = grouped
 	}

@@ -6,8 +6,7 @@ import (
 )
 
 const (
-	// largeSetOperandRows is the minimum size of the right operand for the rules that aggregate the operands of INTERSECT and
-	// EXCEPT.
+	// largeSetOperandRows is the minimum size of the right operand.
 	largeSetOperandRows = 4096
 	// deduplicationReduction is the minimum number of rows per distinct row of the right operand.
 	deduplicationReduction = 4
