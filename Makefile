@@ -59,7 +59,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-long shapes soak bin/bench pgo judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb duckdb-driver tpcds debian
+.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb duckdb-driver tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -251,6 +251,9 @@ bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed 
 	bin/bench -changing -topology production -orders 1000000 -scenarios update-1,delete-10,writer -duration 30s
 	bin/bench -ch -warehouses 10 -time 60s
 	bin/bench -ch -warehouses 10 -time 60s -topology production
+
+bench-optimizations: release bin/bench ## each optimization on and off; rewrites its gain in optimizations.md; OPTIMIZATIONS=regexp selects some
+	bin/bench -optimizations -workloads '$(OPTIMIZATIONS)' -publish docs/reference/optimizations.md
 
 shapes: release bin/bench ## single operations at the sizes N and 10N, beside MariaDB; SHAPES=regexp selects some
 	bin/bench -shapes -workloads '$(SHAPES)'

@@ -272,12 +272,14 @@ func (d *deployment) awaitStores(ctx context.Context) error {
 	})
 }
 
-// ctlRow holds the fields that are used of the rows of `scree ctl stores` and `scree ctl regions`.
+// ctlRow holds the fields that are used of the rows of `scree ctl stores`, `regions` and `members`.
 type ctlRow struct {
-	ID     uint64 `json:"id"`
-	Labels string `json:"labels"`
-	Leader uint64 `json:"leader_store"`
-	Stores string `json:"stores"`
+	ID      uint64 `json:"id"`
+	Labels  string `json:"labels"`
+	Leader  uint64 `json:"leader_store"`
+	Stores  string `json:"stores"`
+	Address string `json:"address"`
+	Leads   bool   `json:"leads"`
 }
 
 func (d *deployment) ctl(ctx context.Context, args ...string) (rows []ctlRow, err error) {
@@ -305,6 +307,36 @@ func (d *deployment) awaitReplicas(ctx context.Context) error {
 		return !slices.ContainsFunc(regions, func(r ctlRow) bool {
 			return r.Leader == 0 || len(strings.Split(r.Stores, ",")) < min(d.stores(), productionStores)
 		}), err
+	})
+}
+
+// leadAtTimestampNode moves all leaders of the topology nodes to the node with the leading placement driver, and keeps them there.
+func (d *deployment) leadAtTimestampNode(ctx context.Context) error {
+	members, err := d.ctl(ctx, "members")
+	if err != nil {
+		return err
+	}
+	stores, err := d.ctl(ctx, "stores")
+	if err != nil {
+		return err
+	}
+	var leader uint64
+	for _, store := range stores {
+		host, port, _ := strings.Cut(store.Address, ":")
+		number, err := strconv.Atoi(port)
+		if err != nil {
+			return fmt.Errorf("address of store %d: %w", store.ID, err)
+		}
+		member := fmt.Sprintf("%s:%d", host, number-storePort+pdPort)
+		if slices.ContainsFunc(members, func(m ctlRow) bool { return m.Leads && m.Address == member }) {
+			leader = store.ID
+		} else if _, err := d.ctl(ctx, "evict-leaders", fmt.Sprint(store.ID)); err != nil {
+			return err
+		}
+	}
+	return d.await("the leaders to move", func() (bool, error) {
+		regions, err := d.ctl(ctx, "regions")
+		return !slices.ContainsFunc(regions, func(r ctlRow) bool { return r.Leader != leader }), err
 	})
 }
 

@@ -3,7 +3,8 @@
 // DuckDB, with -mixed it runs TPC-H while TPC-C runs. With -changing it measures queries over rows that are being changed, with -ch
 // the CH-benCHmark, with -scaleout the work of each process of a cluster, with -bulk large transactions, with -shapes
 // how the cost of statements grows with size and history, with -soak whether it stays the same for an hour, with -vector
-// nearest-neighbour search beside pgvector, with -beyond-memory transactions on more data than fits in memory. `make bench` runs it;
+// nearest-neighbour search beside pgvector, with -beyond-memory transactions on more data than fits in memory, with
+// -optimizations what each optimization gains. `make bench` runs it;
 // docs/reference/performance.md keeps the figures of a named machine.
 // MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
@@ -36,7 +37,7 @@ type options struct {
 	analytics               analyticsOptions
 	changing                changingOptions
 	ch                      bool
-	shapes                  bool
+	shapes, optimizations   bool
 	shapeScale              float64
 	soak                    soakOptions
 	views                   viewOptions
@@ -59,6 +60,7 @@ func main() {
 	flag.BoolVar(&o.ch, "ch", false, "run the CH-benCHmark: transactions and queries over the same tables, alone and together")
 	flag.IntVar(&o.bulkRows, "bulk", 0, "run large transactions of this many rows, and the statements after them")
 	flag.BoolVar(&o.shapes, "shapes", false, "measure single operations at the sizes N and 10N")
+	flag.BoolVar(&o.optimizations, "optimizations", false, "measure each optimization on its own workload, enabled and disabled")
 	flag.Float64Var(&o.shapeScale, "shape-scale", 1, "multiplies the sizes of -shapes")
 	o.soak.register(flag.CommandLine)
 	o.vector.register(flag.CommandLine)
@@ -111,6 +113,8 @@ func run(ctx context.Context, o *options) error {
 		return err
 	}
 	switch {
+	case o.optimizations:
+		return measureOptimizations(ctx, o, os.Stdout, dir)
 	case o.analytics.publish != "":
 		return publish(o.analytics.reports, o.analytics.publish)
 	case o.analytics.enabled:
