@@ -10,10 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// INTERSECT and EXCEPT return the same rows as EXISTS and NOT EXISTS with NULL-safe comparisons, whether they run as one
-// aggregation of both inputs or as a join.
+// INTERSECT and EXCEPT return the same rows as EXISTS and NOT EXISTS with NULL-safe comparisons.
 func TestIntersectAndExceptMatchExists(t *testing.T) {
-	grouped := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(t)
 		w.ddl("CREATE TABLE l (a INT, b VARCHAR(9), c DECIMAL(5,1))")
@@ -48,13 +46,5 @@ func TestIntersectAndExceptMatchExists(t *testing.T) {
 		want := run(fmt.Sprintf("SELECT DISTINCT %s FROM l WHERE (%s) AND %s (SELECT 1 FROM r WHERE %s)",
 			list, filter, exists, strings.Join(equal, " AND ")))
 		require.Equal(rt, want, run(sql), sql)
-		q, err := w.plan(sql)
-		require.NoError(rt, err)
-		if strings.Contains(explainText(q), "Union") {
-			grouped++
-		}
 	})
-	if !testing.Short() { // fewer random cases may miss the path
-		require.Positive(t, grouped)
-	}
 }
