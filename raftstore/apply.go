@@ -413,6 +413,7 @@ func (p *peer) onApplied(ev *appliedEvent) {
 		p.publishRole(p.lease())
 	}
 	p.log.TrimCache(p.appliedIndex, p.cacheBytes())
+	p.askPostponed()
 	p.finishReads()
 }
 

@@ -1,6 +1,7 @@
 package raftstore_test
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/eraftpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -289,4 +291,38 @@ func TestFollowerAnswersAfterSync(t *testing.T) {
 	last := uint64(0)
 	require.NoError(t, raftlog.New(again.log).EachEntry(func(_ uint64, e *raftpb.Entry) error { last = e.Index; return nil }))
 	require.Equal(t, at+1, last)
+}
+
+// The commit index on disk lags behind the acknowledged writes. After a power cut, the only voter must not read at that index,
+// however long the first entry of its new term takes.
+func TestOnlyVoterReadsAcknowledgedWritesAfterPowerCut(t *testing.T) {
+	m, disk := bootWithSyncsHeld(t)
+	disk.gate.set(false)
+	require.NoError(t, <-submit(t, m, 0, 1)[0])
+
+	restarted := newSlowDisk()
+	restarted.MemFS = disk.powerCut()
+	again := boot(t, restarted, raftstore.Config{StoreID: 1}, raftstore.Deps{})
+	defer again.stop()
+	defer restarted.gate.set(false)
+	restarted.gate.set(true)
+	require.NoError(t, again.store.Start())
+	restarted.gate.await(func(queued, _ int) bool { return queued > 0 })
+	restarted.gate.letOne() // the vote
+	awaitLeader(t, again.store, 1)
+
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	var readers sync.WaitGroup
+	for range manyWrites { // enough for a turn of the write loop during the sync
+		readers.Go(func() {
+			snap, err := again.store.Snapshot(ctx, storage.Region{ID: 1}, storage.ReadOptions{})
+			if !assert.ErrorIs(t, err, context.DeadlineExceeded) && err == nil {
+				assert.NoError(t, snap.Close())
+			}
+		})
+	}
+	readers.Wait()
+	restarted.gate.set(false)
+	require.Equal(t, "value of 0", get(t, again.store, 1, "k0"))
 }

@@ -141,6 +141,7 @@ type core struct {
 	asked        []*readRound // waiting for raft, in order
 	confirmed    []*readRound // waiting to be applied
 	readSeq      uint64
+	postponed    bool      // raft has not been asked for some round; see lacksReadIndex
 	noLeaseTerm  uint64    // in this term leadership was offered to another: leases are not safe
 	preparing    *transfer // to offer it: the observer is told
 	offered      bool      // leadership is offered to another peer

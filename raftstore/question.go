@@ -81,6 +81,7 @@ func (p *peer) stepReadIndex(m raftpb.Message) error {
 		p.step(m) // raft forwards it to the leader
 	case m.From == p.id || m.From == raft.None: // forwarded back to the peer that has asked, which has since been elected
 		p.askAgain()
+	case p.lacksReadIndex(): // the learner asks again
 	default:
 		request, err := p.answerQuestions(m.Entries[0].Data)
 		if err != nil {

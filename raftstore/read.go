@@ -191,6 +191,10 @@ func (p *peer) confirmKnown() {
 // ask puts the question of a round. Its name is unique in the group, also after a restart, when old answers may arrive:
 // peer, time of opening, round and attempt. An answer to any attempt holds for the round.
 func (p *peer) ask(round *readRound) {
+	if p.lacksReadIndex() {
+		p.postponed = true
+		return
+	}
 	round.attempt++
 	name := binary.BigEndian.AppendUint64(p.readName(), round.id<<attemptBits|uint64(round.attempt))
 	if p.leads() {
@@ -200,6 +204,21 @@ func (p *peer) ask(round *readRound) {
 	}
 	round.guarded = len(name) > readNameBytes
 	p.rn.ReadIndex(name)
+}
+
+// lacksReadIndex reports whether the peer is the only voter, and leads without an applied entry of its term. Raft would answer it
+// with the commit index at once, which after a crash may lie before acknowledged writes.
+func (p *peer) lacksReadIndex() bool {
+	state := p.raftState()
+	return state.RaftState == raft.StateLeader && p.appliedTerm != state.Term && p.onlyVoter()
+}
+
+// askPostponed asks for the reads that lacksReadIndex has held back, if it no longer does.
+func (p *peer) askPostponed() {
+	if p.postponed && (len(p.asked) == 0 || !p.lacksReadIndex()) {
+		p.postponed = false
+		p.askAgain()
+	}
 }
 
 func (p *peer) readName() []byte {
