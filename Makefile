@@ -252,7 +252,7 @@ bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed 
 	bin/bench -ch -warehouses 10 -time 60s
 	bin/bench -ch -warehouses 10 -time 60s -topology production
 
-bench-optimizations: release bin/bench ## each optimization on and off; rewrites its gain in optimizations.md; OPTIMIZATIONS=regexp selects some
+bench-optimizations: build bin/bench ## each optimization on and off; rewrites its gain in optimizations.md; OPTIMIZATIONS=regexp selects some
 	bin/bench -optimizations -workloads '$(OPTIMIZATIONS)' -publish docs/reference/optimizations.md
 
 shapes: release bin/bench ## single operations at the sizes N and 10N, beside MariaDB; SHAPES=regexp selects some

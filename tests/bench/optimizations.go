@@ -62,6 +62,9 @@ func measureOptimizations(ctx context.Context, o *options, w io.Writer, dir stri
 			err = errors.Join(err, r.measureOn(ctx, *o, t, dir, selected[0], selected[1:]))
 		}
 	}
+	if err == nil && len(r.gains) == 0 {
+		return fmt.Errorf("no optimization matches %q", o.oltp.only)
+	}
 	if err != nil || o.analytics.publish == "" {
 		return err
 	}
