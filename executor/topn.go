@@ -32,8 +32,8 @@ type topN struct {
 
 const (
 	topNSlack = 1024
-	// loadRows is the number of rows that can be sorted in the time that a scan takes to decode the other columns of a batch. Below a
-	// selective filter, few rows come from many batches, and only an early prune gives the threshold that spares them.
+	// loadRows is the weight, in collected rows, of a batch whose other columns the scan has decoded. Above a selective filter, few
+	// rows come from many batches. An early prune sets the threshold, so that later batches need not be decoded.
 	loadRows = 256
 )
 
