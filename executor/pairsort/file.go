@@ -1,76 +1,75 @@
 package pairsort
 
 import (
+	"encoding/binary"
 	"errors"
 	"io"
+	"slices"
 
-	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/pingcap/tipb/go-tipb"
-
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/simd"
 )
 
-// fileTypes are the two columns of a spilled run: the key, and the value prefixed by a byte that is 1 if the pair is unique.
+// A spilled run has the pairs in key order, in the encoding of run.data. No pair crosses frames.
 
-var fileTypes = []*tipb.FieldType{{Tp: column.TypeBlob}, {Tp: column.TypeBlob}}
-
-// framesPerRun is the approximate number of batches in a spill file. A run needs the memory of one while it is read back, so the
+// framesPerRun is the approximate number of frames in a spill file. A run needs the memory of one while it is read back, so the
 // memory of a merge does not depend on the size of the runs.
 const framesPerRun = 128
 
+// prefetchedPairs is the number of pairs whose cache misses overlap while a run is written.
+const prefetchedPairs = 32
+
 // spill writes the sorted run to a file.
 func (r *run) spill(dir *spill.Dir) (err error) {
-	w := dir.NewWriter(fileTypes)
-	keys, values := column.NewBuilder(fileTypes[0], 0), column.NewBuilder(fileTypes[1], 0)
-	var scratch []byte
-	frameBytes := len(r.data) / framesPerRun
-	for i, size := 0, 0; i < len(r.refs); i++ {
-		key, value, unique := r.pair(r.refs[i])
-		scratch = append(scratch[:0], 0)
-		if unique {
-			scratch[0] = 1
+	w, frameBytes := dir.NewWriter(nil), len(r.data)/framesPerRun
+	frame, left := make([]byte, 0, frameBytes+frameBytes/8), len(r.refs)
+	var offsets [prefetchedPairs]uint32
+	for refs := range slices.Chunk(r.refs, prefetchedPairs) {
+		for i, at := range refs {
+			offsets[i] = at.at
 		}
-		scratch = append(scratch, value...)
-		keys.AppendBytes(key)
-		values.AppendBytes(scratch)
-		if size += len(key) + len(scratch); size < frameBytes && i+1 < len(r.refs) {
-			continue
+		simd.Prefetch(r.data, offsets[:len(refs)])
+		for _, at := range refs {
+			data := r.data[at.at:]
+			_, _, _, rest := cutPair(data)
+			frame = append(frame, data[:len(data)-len(rest)]...)
+			if left--; len(frame) < frameBytes && left > 0 {
+				continue
+			}
+			if err := w.WriteBytes(frame); err != nil {
+				return errors.Join(err, w.Abort())
+			}
+			frame = frame[:0]
 		}
-		b := column.Batch{Rows: keys.Len()}
-		b.Cols = append(b.Cols, keys.Array(), values.Array())
-		if err := w.Write(b); err != nil {
-			return errors.Join(err, w.Abort())
-		}
-		keys.Reset()
-		values.Reset()
-		size = 0
 	}
 	r.file, err = w.Finish()
 	return err
 }
 
+// cutPair decodes the first pair of data. It trusts the encoding, which is in memory or has passed a checksum.
+func cutPair(data []byte) (key, value []byte, unique bool, rest []byte) {
+	n, size := binary.Uvarint(data)
+	key, data = data[size:][:n:n], data[size:][n:]
+	n, size = binary.Uvarint(data)
+	return key, data[size:][: n>>1 : n>>1], n&1 != 0, data[size:][n>>1:]
+}
+
 // fileCursor reads a spilled run.
 type fileCursor struct {
-	r            *spill.Reader
-	keys, values *array.Binary
-	at           int
+	r     *spill.Reader
+	frame []byte // the unread pairs of the current frame
 }
 
 func (c *fileCursor) next() (key, value []byte, unique, ok bool, err error) {
-	if c.keys == nil || c.at == c.keys.Len() {
-		b, err := c.r.Next()
-		if errors.Is(err, io.EOF) {
+	if len(c.frame) == 0 {
+		if c.frame, err = c.r.NextBytes(); errors.Is(err, io.EOF) {
 			return nil, nil, false, false, nil
-		}
-		if err != nil {
+		} else if err != nil {
 			return nil, nil, false, false, err
 		}
-		c.keys, c.values, c.at = b.Cols[0].(*array.Binary), b.Cols[1].(*array.Binary), 0
 	}
-	key, value = c.keys.Value(c.at), c.values.Value(c.at)
-	c.at++
-	return key, value[1:], value[0] != 0, true, nil
+	key, value, unique, c.frame = cutPair(c.frame)
+	return key, value, unique, true, nil
 }
 
 func (c *fileCursor) close() error { return c.r.Close() }

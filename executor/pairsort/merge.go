@@ -42,7 +42,7 @@ func (c *memoryCursor) next() (key, value []byte, unique, ok bool, err error) {
 	if c.at == len(c.r.refs) {
 		return nil, nil, false, false, nil
 	}
-	key, value, unique = c.r.pair(c.r.refs[c.at])
+	key, value, unique, _ = cutPair(c.r.data[c.r.refs[c.at].at:])
 	c.at++
 	return key, value, unique, true, nil
 }

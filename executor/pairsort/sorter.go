@@ -230,21 +230,6 @@ func (r *run) key(at ref) []byte {
 	return r.data[from : from+int(n) : from+int(n)]
 }
 
-func (r *run) pair(at ref) (key, value []byte, unique bool) {
-	key = r.key(at)
-	rest := r.data[int(at.at)+uvarintLen(len(key))+len(key):]
-	n, size := binary.Uvarint(rest)
-	return key, rest[size : size+int(n>>1) : size+int(n>>1)], n&1 != 0
-}
-
-func uvarintLen(n int) int {
-	size := 1
-	for ; n >= 0x80; n >>= 7 {
-		size++
-	}
-	return size
-}
-
 // sort sorts the run. It is called once, after the last add.
 func (r *run) sort() {
 	if !r.sorted {

@@ -10,7 +10,7 @@
 //
 //	4 bytes  length of the body, little-endian
 //	8 bytes  xxh3 of the body
-//	body     validity bitmaps and strings as an s2 block, then the packed numbers (see frame.go)
+//	body     validity bitmaps and strings as an s2 block, then the packed numbers (see frame.go), or bytes (see bytes.go)
 //
 // Files mean nothing to another process: a process empties its directory before it makes a Dir of it.
 package spill

@@ -20,6 +20,8 @@ type Writer struct {
 	dir  *Dir
 	run  Run
 	file io.WriteCloser // nil: nothing written yet
+	// incompressible is set from the first frame of WriteBytes that was not worth compressing.
+	incompressible bool
 }
 
 // frameBuffers are the memory to make or read a frame in, which the files of a Dir lend each other: a query has dozens.
@@ -76,10 +78,15 @@ func (d *Dir) Encode(b column.Batch) (Frame, error) {
 	body := len(s2.Encode(buf.out[bodyAt:cap(buf.out)], buf.body))
 	out, numbers := appendNumbers(buf.out[:bodyAt+body], b)
 	binary.LittleEndian.PutUint32(out[headerSize:], uint32(body))
-	binary.LittleEndian.PutUint32(out, uint32(len(out)-headerSize))
-	binary.LittleEndian.PutUint64(out[4:], xxh3.Hash(out[headerSize:]))
-	buf.out = out
+	buf.out = seal(out)
 	return Frame{b.Rows, len(buf.body) + numbers, buf}, nil
+}
+
+// seal fills the header of a frame.
+func seal(frame []byte) []byte {
+	binary.LittleEndian.PutUint32(frame, uint32(len(frame)-headerSize))
+	binary.LittleEndian.PutUint64(frame[4:], xxh3.Hash(frame[headerSize:]))
+	return frame
 }
 
 // Append is the rest of Write. The frame cannot be used again.
@@ -182,6 +189,7 @@ type Reader struct {
 	run  *Run
 	file io.ReadCloser
 	left int64
+	own  frameBuffers // of NextBytes
 }
 
 // Next returns the next batch, which is the caller's; io.EOF ends.
@@ -191,37 +199,50 @@ func (r *Reader) Next() (column.Batch, error) {
 	}
 	b, err := r.next()
 	if err != nil {
-		if err == io.EOF { // rows are missing
-			err = io.ErrUnexpectedEOF
-		}
-		return column.Batch{}, r.run.dir.failed(fmt.Errorf("read %s: %w", r.run.name, err))
+		return column.Batch{}, r.failed(err)
 	}
 	r.left -= int64(b.Rows)
 	return b, nil
 }
 
+func (r *Reader) failed(err error) error {
+	if errors.Is(err, io.EOF) { // rows are missing
+		err = io.ErrUnexpectedEOF
+	}
+	return r.run.dir.failed(fmt.Errorf("read %s: %w", r.run.name, err))
+}
+
 func (r *Reader) next() (column.Batch, error) {
+	buf := r.run.dir.frameBuffers()
+	defer r.run.dir.buffers.Put(buf)
+	body, err := r.readBody(buf)
+	if err != nil {
+		return column.Batch{}, err
+	}
+	return unpack(body, r.run.maxBody, r.run.kinds, r.left)
+}
+
+// readBody reads the body of the next frame into buf.out, and verifies it.
+func (r *Reader) readBody(buf *frameBuffers) ([]byte, error) {
 	var header [headerSize]byte
 	if _, err := io.ReadFull(r.file, header[:]); err != nil {
-		return column.Batch{}, err
+		return nil, err
 	}
 	size := int(binary.LittleEndian.Uint32(header[:]))
 	if size > r.run.maxFrame {
-		return column.Batch{}, fmt.Errorf("%w: %d bytes long", errFrame, size)
+		return nil, fmt.Errorf("%w: %d bytes long", errFrame, size)
 	}
-	buf := r.run.dir.frameBuffers()
-	defer r.run.dir.buffers.Put(buf)
 	if cap(buf.out) < size {
 		buf.out = make([]byte, r.run.maxFrame)
 	}
-	packed := buf.out[:size]
-	if _, err := io.ReadFull(r.file, packed); err != nil {
-		return column.Batch{}, err
+	body := buf.out[:size]
+	if _, err := io.ReadFull(r.file, body); err != nil {
+		return nil, err
 	}
-	if xxh3.Hash(packed) != binary.LittleEndian.Uint64(header[4:]) {
-		return column.Batch{}, fmt.Errorf("%w: wrong checksum", errFrame)
+	if xxh3.Hash(body) != binary.LittleEndian.Uint64(header[4:]) {
+		return nil, fmt.Errorf("%w: wrong checksum", errFrame)
 	}
-	return unpack(packed, r.run.maxBody, r.run.kinds, r.left)
+	return body, nil
 }
 
 // unpack bounds what a frame may claim before it allocates.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -223,4 +224,44 @@ func TestKeep(t *testing.T) {
 	require.NoError(t, f.Remove())
 	require.Zero(t, fs.Len())
 	require.Zero(t, dir.Used())
+}
+
+// Frames of bytes come back as they were written. They are compressed until one does not shrink enough.
+func TestBytesRoundTrip(t *testing.T) {
+	random := make([]byte, 10_000)
+	_, err := rand.NewChaCha8([32]byte{}).Read(random)
+	require.NoError(t, err)
+	text := bytes.Repeat([]byte("text"), 2500)
+	frames, fs := [][]byte{text, text[:5000], random, text, {}}, &MemFS{}
+	dir := NewDir(fs, "tmp", 0)
+	w := dir.NewWriter(nil)
+	for _, p := range frames {
+		require.NoError(t, w.WriteBytes(p))
+	}
+	run, err := w.Finish()
+	require.NoError(t, err)
+	require.InDelta(t, len(random)+len(text), dir.Used(), 200)
+	read := func() (got [][]byte, err error) {
+		r, err := run.Open()
+		require.NoError(t, err)
+		defer func() { require.NoError(t, r.Close()) }()
+		for {
+			p, err := r.NextBytes()
+			if err != nil {
+				return got, err
+			}
+			got = append(got, bytes.Clone(p))
+		}
+	}
+	got, err := read()
+	require.Equal(t, io.EOF, err)
+	require.Equal(t, frames, got)
+
+	file := fs.files[run.name]
+	file.Truncate(file.Len() - 1)
+	_, err = read()
+	require.ErrorIs(t, err, io.ErrUnexpectedEOF)
+	file.Bytes()[1000] ^= 1
+	_, err = read()
+	require.ErrorContains(t, err, "wrong checksum")
 }
