@@ -3,9 +3,10 @@
 // An encoder chooses a scheme for each sequence from its statistics. Most schemes turn it into other sequences, which are
 // compressed in turn, as in BtrBlocks (Kuschewski et al., SIGMOD 2023):
 //
-//	integers.go  bit packing, deltas, runs, dictionaries, exceptions
-//	floats.go    decimal numbers as integers (ALP)
-//	strings.go   dictionaries, strings of one length as integers, symbol tables (FSST, fsst.go)
+//	integers.go   bit packing, deltas, runs, dictionaries, exceptions
+//	floats.go     decimal numbers as integers (ALP)
+//	strings.go    dictionaries, strings of one length as integers, symbol tables (FSST, fsst.go)
+//	documents.go  Zstandard on top of those, for JSON
 //
 // A compressed sequence starts with a byte for its scheme. It does not have its length, which the caller stores. Counts and
 // parameters are uvarints. The formats are stored on disk, so a change needs a new scheme.

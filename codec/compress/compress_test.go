@@ -193,6 +193,37 @@ func (c column) check(t require.TestingT, model *TextModel) []byte {
 	return data
 }
 
+// document returns a JSON document. All have the same structure.
+func document(rng *rand.Rand) []byte {
+	return fmt.Appendf(nil, `{"browser": {"name": "b%d", "version": %d}, "milliseconds since the first request": %d, "cached": %t}`,
+		rng.IntN(12), rng.IntN(90), rng.IntN(4000), rng.IntN(2) == 0)
+}
+
+func (c column) checkDocuments(t require.TestingT) []byte {
+	lengths, got := make([]uint32, len(c.lengths)), make([]byte, len(c.data), len(c.data)+Slack)
+	data := roundTrip(t,
+		func(e *Encoder) { PutDocuments(e, c.lengths, c.data, new(TextModel)) }, func(d *Decoder) { ReadStrings(d, lengths, got) })
+	require.True(t, slices.Equal(c.lengths, lengths) && bytes.Equal(c.data, got), "documents differ")
+	return data
+}
+
+// Any strings may be documents, and are never larger for it.
+func TestDocumentsRoundTrip(t *testing.T) {
+	compressed := 0
+	forEachCase(t, func(t *rapid.T, rng *rand.Rand, n int) {
+		c := randomStrings(rng, n)
+		if rng.IntN(2) == 0 {
+			c = newColumn(n, func(int) []byte { return document(rng) })
+		}
+		data := c.checkDocuments(t)
+		require.LessOrEqual(t, len(data), len(c.check(t, new(TextModel))))
+		if n > 0 && data[0] == stringsZstd {
+			compressed++
+		}
+	})
+	require.Positive(t, compressed)
+}
+
 // The cases share a model, so that its table often belongs to other text.
 func TestStringsRoundTrip(t *testing.T) {
 	schemes := map[byte]bool{}
@@ -252,7 +283,13 @@ func stringExample(name string, bits float64, at func(i int) []byte) example {
 func examples() []example {
 	rng := rand.New(rand.NewPCG(1, 2))
 	var status uint16
+	documents := newColumn(MaxValues, func(int) []byte { return document(rng) })
+	lengths, got := make([]uint32, MaxValues), make([]byte, len(documents.data), len(documents.data)+Slack)
 	return []example{
+		{
+			"documents", 64, func(e *Encoder) { PutDocuments(e, documents.lengths, documents.data, new(TextModel)) },
+			func(d *Decoder) { ReadStrings(d, lengths, got) },
+		},
 		integerExample("flag", 2.1, func(int) uint8 { return uint8(rng.IntN(3)) }),
 		integerExample("quantity", 6.1, func(int) uint16 { return uint16(100 * rng.IntN(50)) }),
 		integerExample("price", 24.1, func(int) uint32 { return rng.Uint32N(10_000_000) }),
@@ -352,6 +389,8 @@ func FuzzStrings(f *testing.F) {
 		c := randomStrings(rng, fuzzValues)
 		f.Add(c.check(f, new(TextModel)), uint16(fuzzValues), uint16(len(c.data)))
 	}
+	documents := newColumn(fuzzValues, func(int) []byte { return document(rng) })
+	f.Add(documents.checkDocuments(f), uint16(fuzzValues), uint16(len(documents.data)))
 	f.Fuzz(func(t *testing.T, data []byte, count, size uint16) {
 		c := column{make([]uint32, min(count, MaxValues)), make([]byte, size, int(size)+Slack)}
 		if fuzzRead(t, data, func(d *Decoder) { ReadStrings(d, c.lengths, c.data) }) {

@@ -19,6 +19,8 @@ const (
 	stringsFixed
 	// count, the bytes of the entries, [entries, in another scheme], [codes: uint16]
 	stringsDictionary
+	// the size of a sequence in another scheme, the size of its Zstandard frame, the frame; see documents.go
+	stringsZstd
 )
 
 // fixedBytesMax bounds the strings of stringsFixed.
@@ -139,7 +141,16 @@ func ReadStrings(d *Decoder, lengths []uint32, data []byte) {
 		return
 	}
 	defer d.scratch.release(d.scratch.used)
-	if scheme := d.byte(); scheme != stringsDictionary {
+	if scheme := d.byte(); scheme == stringsZstd {
+		readZstd(d, lengths, data)
+	} else {
+		readStrings(d, scheme, lengths, data)
+	}
+}
+
+// readStrings reads the rest of a sequence in a scheme other than stringsZstd.
+func readStrings(d *Decoder, scheme byte, lengths []uint32, data []byte) {
+	if scheme != stringsDictionary {
 		readDistinctStrings(d, scheme, lengths, data)
 		return
 	}

@@ -33,8 +33,8 @@ type compressor struct {
 }
 
 // compress returns the stored form of a valid block that is not compressed, which may be that block. The result is valid until the
-// next call. It overwrites the integers of NULLs in block. model belongs to the block's column.
-func (c *compressor) compress(block []byte, model *compress.TextModel) []byte {
+// next call. It overwrites the integers of NULLs in block. model belongs to the block's column, and isJSON describes that.
+func (c *compressor) compress(block []byte, model *compress.TextModel, isJSON bool) []byte {
 	h, e := readHeader(block), &c.encoder
 	e.Data = append(e.Data[:0], block[:headerBytes]...)
 	s := sections{rest: block[headerBytes:]}
@@ -47,7 +47,7 @@ func (c *compressor) compress(block []byte, model *compress.TextModel) []byte {
 	case h.encoding == encodingPacked:
 		putNumbers(e, s.next(h.rows*h.width), h.width, valid)
 	case h.encoding == encodingStrings:
-		c.putStrings(&h, &s, model)
+		c.putStrings(&h, &s, model, isJSON)
 	case h.encoding == encodingDictionary:
 		c.putDictionary(&h, &s, model)
 	case isInteger(h.kind):
@@ -96,11 +96,15 @@ func putValid[T compress.Integer](e *compress.Encoder, values []T, valid []byte)
 	compress.PutIntegers(e, values)
 }
 
-func (c *compressor) putStrings(h *header, s *sections, model *compress.TextModel) {
+func (c *compressor) putStrings(h *header, s *sections, model *compress.TextModel, isJSON bool) {
 	c.lengths = slices.Grow(c.lengths[:0], h.rows)[:h.rows]
 	lengths := arrow.Int32Traits.CastFromBytes(arrow.Uint32Traits.CastToBytes(c.lengths))
 	column.Unpack(lengths, s.next(h.rows*h.width), h.width, int32(h.base), 0)
-	compress.PutStrings(&c.encoder, c.lengths, s.next(h.data), model)
+	put := compress.PutStrings
+	if isJSON {
+		put = compress.PutDocuments
+	}
+	put(&c.encoder, c.lengths, s.next(h.data), model)
 }
 
 func (c *compressor) putDictionary(h *header, s *sections, model *compress.TextModel) {

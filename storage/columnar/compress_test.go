@@ -21,7 +21,7 @@ func storedBlock(k column.Kind, a arrow.Array) (stored []byte, size int) {
 	var e encoder
 	var c compressor
 	block, place := e.encode(k, a)
-	return c.compress(block, new(compress.TextModel)), int(place.size)
+	return c.compress(block, new(compress.TextModel), true), int(place.size)
 }
 
 // expandBlock reads a stored block as a scan does. It expands into memory that is not zero.

@@ -187,7 +187,8 @@ func (b *zoneBound) decode(encoded []byte) bool {
 const (
 	// fileFormat changes with the format of the segment list, of footers or of blocks, and whenever equal column keys no longer
 	// imply equal values. Files of a later format, or of one below oldestFormat, are deleted and built again.
-	fileFormat = 5
+	// Format 5, that of releases 0.5.0 and 0.6.0, is format 6 without Zstandard.
+	fileFormat = 6
 	// oldestFormat is that of release 0.4.0. It lacks compressed blocks.
 	oldestFormat = 4
 	// expandedBytesMax bounds the memory for a block of a damaged file. Padding and lengths add little to blockBytesMax.

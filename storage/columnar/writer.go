@@ -72,7 +72,7 @@ func (k *blockBuilder) encode() *encodedBlock {
 	}
 	add := func(raw []byte, place blockPlace) {
 		if i := len(out.places); i == 0 || !column.IsVector(k.columns[i-1].Type) { // vectors hardly shrink, and are read singly
-			raw = k.compressor.compress(raw, &k.models[i])
+			raw = k.compressor.compress(raw, &k.models[i], i > 0 && k.columns[i-1].Type.Tp == column.TypeJSON)
 		}
 		place.length = int32(len(raw))
 		k.data, out.places = append(k.data, raw...), append(out.places, place)
