@@ -288,6 +288,28 @@ func TestCachedPlanIsRejectedForSkewedValues(t *testing.T) {
 	}
 }
 
+// A plan is not estimated again for each execution if its index has few entries for every value.
+func TestCachedPlanOfSelectiveIndexIsNotEstimatedAgain(t *testing.T) {
+	const rows = 1_000_000
+	w := newWorld(t)
+	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, b INT, c INT, KEY (a), KEY (b))")
+	uniform := &statistics.Column{Distinct: rows / 400, Histogram: statistics.Histogram{
+		Min: histogramKey(t, 0), Buckets: []statistics.Bucket{{Upper: histogramKey(t, rows), Rows: rows, Distinct: rows / 400}},
+	}}
+	w.analyzeColumns(rows, uniform, frequent(t, rows, 1))
+	w.rows["analyzed"] = rows
+	for condition, estimated := range map[string]bool{
+		"a = ?": false, "a = ? AND b = 1": false, "a IN (?, 5)": false, "a IN (?, 5, 6)": true, "a > ?": true, "b = ?": true,
+	} {
+		stmt, ctx := w.parse("SELECT * FROM analyzed WHERE "+condition), w.context()
+		numberMarkers(stmt)
+		ctx.Params, ctx.ParamTypes = []datum.Datum{datum.NewInt64(2)}, []*tipb.FieldType{intType(0)}
+		p, _, err := OptimizeReusable(ctx, stmt, nil)
+		require.NoError(t, err)
+		require.Equal(t, estimated, len(scanSizes(ctx, p.Query)) > 0, condition)
+	}
+}
+
 // A plan made for many rows that were inserted after ANALYZE is not cached: the next execution may select few of them.
 func TestPlanForManyCountedKeysIsNotCached(t *testing.T) {
 	w := newWorld(t)

@@ -60,8 +60,11 @@ func scanSizes(ctx *bind.Context, q *exec.Query) (sizes []scanSize) {
 	}
 	var visit func(p physical.Node)
 	visit = func(p physical.Node) {
+		if l, ok := p.(*physical.Lookup); ok && l.Merged == nil && isAlwaysSmall(ctx, l.Index.Scan) {
+			return
+		}
 		s, ok := p.(*physical.Scan)
-		if ok && !s.Scan.Pseudo && !s.Scan.Table.Virtual && !isAlwaysSmall(s) {
+		if ok && !s.Scan.Pseudo && !s.Scan.Table.Virtual && !isAlwaysSmall(ctx, s) {
 			size := scanSize{scan: s.Scan, scanEstimate: estimateScan(ctx, s.Scan, q.Values())}
 			size.from, size.to = handleBounds(s.Scan)
 			sizes = append(sizes, size)
@@ -117,10 +120,16 @@ func onlyRead(p physical.Node) (keys, rows *physical.Scan) {
 	}
 }
 
-// isAlwaysSmall reports whether a scan returns few rows for any values in its conditions.
-func isAlwaysSmall(s *physical.Scan) bool {
+// isAlwaysSmall reports whether a scan returns few rows for any values in its conditions, as far as the statistics know.
+func isAlwaysSmall(ctx *bind.Context, s *physical.Scan) bool {
 	if most, ok := s.Path.RowsMost(); ok && most <= smallScanRows {
 		return true
+	}
+	if parts := s.Path.Parts; len(parts) > 0 && parts[0].IsPoint() {
+		most, ok := cost.NewEstimator(ctx.Schema).MostRowsOfValue(s.Scan, parts[0].Col)
+		if ok && most*float64(len(parts[0].Points)) <= smallScanRows {
+			return true
+		}
 	}
 	return cost.CoversUnique(s.Scan.Table, cost.EquatedOffsets(s.Scan, s.Scan.Conds))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -46,6 +47,21 @@ func (est *Estimator) Skew(col *scalar.Column) float64 {
 		return 1
 	}
 	return math.Max(v.Collision()*v.Distinct, 1)
+}
+
+// MostRowsOfValue returns the highest estimate that any value of a scan's column can get, including NULL. ok is false if the column
+// has no histogram.
+func (est *Estimator) MostRowsOfValue(s *logical.Scan, col *scalar.Column) (rows float64, ok bool) {
+	all := est.Base(s).Rows
+	v := est.histogramOf(col)
+	if v == nil || len(v.Buckets) == 0 {
+		return 0, false
+	}
+	rows = max(v.Nulls, v.average())
+	for _, b := range v.Buckets {
+		rows = max(rows, b.Rows/max(b.Distinct, 1))
+	}
+	return rows / v.seen * all, true
 }
 
 // PrefixShare returns a lower bound on the fraction of the rows that an index of the first n characters of col cannot tell from
