@@ -17,18 +17,13 @@ const (
 	RequestSelectRaw = 904
 )
 
-// The versions of the exchange protocol.
-const (
-	// ExchangeJoins has tasks that receive rows by hash from scans, join or group them, and return their result.
-	ExchangeJoins = 1
-	// ExchangeStages adds tasks that send rows to other tasks, broadcast joins in tasks, partitioning by range, and senders that
-	// return keys for runtime filters.
-	ExchangeStages = 2
-	// ExchangeWindows adds windows, sorts, grouping sets and exact percentiles in tasks.
-	ExchangeWindows = 3
-	// ExchangeVersion is the version that this store speaks.
-	ExchangeVersion = ExchangeWindows
-)
+// ExchangeVersion is the version of the exchange protocol that stores report. Gateways up to 0.6.0 compare it, while later ones ask
+// the table of features.
+//
+//  1. Tasks receive rows by hash from scans, join or group them, and return their result.
+//  2. Tasks also send rows to other tasks and join broadcasts. Senders partition by range, and return keys for runtime filters.
+//  3. Tasks also compute windows, sorts, grouping sets and exact percentiles.
+const ExchangeVersion = 3
 
 // The column IDs of a key-value scan: a tipb.TableScan that yields pairs as they are instead of decoding rows. Its table ID is
 // ignored. Stores that predate these IDs refuse them.

@@ -113,7 +113,10 @@ func (e *UnknownError) Error() string { return fmt.Sprintf("unknown optimization
 
 // byName maps names to sets. "all" stands for every fast path and rule, and a removed optimization for none.
 var byName = func() map[string][]ID {
-	m := map[string][]ID{"all": All(), sizeThresholdsName: {SizeThresholds}, "native_lock": nil, "semi_join_to_aggregation": nil}
+	m := map[string][]ID{"all": All(), sizeThresholdsName: {SizeThresholds}}
+	for _, removed := range []string{"exchange_rollup", "native_lock", "semi_join_to_aggregation"} {
+		m[removed] = nil
+	}
 	for _, id := range All() {
 		m[id.String()] = []ID{id}
 	}

@@ -115,7 +115,6 @@ const (
 	RangeExchange
 	ExchangeWindow
 	ExchangeSort
-	ExchangeRollup
 	ExchangePercentile
 
 	// Transactions.
@@ -223,7 +222,6 @@ var ruleNames = [...]string{
 	RangeExchange:               "range_exchange",
 	ExchangeWindow:              "exchange_window",
 	ExchangeSort:                "exchange_sort",
-	ExchangeRollup:              "exchange_rollup",
 	ExchangePercentile:          "exchange_percentile",
 	PiggybackedTimestamps:       "piggybacked_timestamps",
 	DeferredSnapshot:            "deferred_snapshot",

@@ -13,7 +13,7 @@ import (
 func TestTable(t *testing.T) {
 	names := Names(0, Latest())
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(names))), len(table))
-	for v, count := range map[Version]int{2: 22, 3: 6, 4: 6, 5: 8, 6: 13, 7: 7} {
+	for v, count := range map[Version]int{2: 22, 3: 6, 4: 7, 5: 10, 6: 13, 7: 7} {
 		require.Len(t, Names(v-1, v), count, "version %s", v)
 	}
 }
@@ -56,5 +56,10 @@ func TestGate(t *testing.T) {
 	cluster, failure = 2, errors.New("no leader")
 	require.ErrorIs(t, g.Require(t.Context(), StoredSyntax), failure)
 	require.NoError(t, g.Require(t.Context(), VectorColumns))
+	require.False(t, g.IsFinalized())
+	g.Advance(Latest())
+	require.True(t, g.IsFinalized())
+	g.Advance(Latest() + 1)
+	require.False(t, g.IsFinalized(), "other processes run a later release")
 	require.ErrorContains(t, g.RequireVersion(t.Context(), 99, "this backup"), "this backup has cluster version 0.99")
 }

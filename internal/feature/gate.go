@@ -57,6 +57,10 @@ func (g *Gate) Refresh(ctx context.Context) error {
 // fallback.
 func (g *Gate) Active(f Feature) bool { return g.Version() >= f.version }
 
+// IsFinalized reports whether the cluster version is that of this release, so that no process runs an earlier one. Two processes
+// for which it holds run the same release. Like Active, it does not block.
+func (g *Gate) IsFinalized() bool { return g.Version() == Latest() }
+
 // Require returns an *InactiveError unless f may be used. It sees every finalization that has returned.
 func (g *Gate) Require(ctx context.Context, f Feature) error {
 	return g.RequireVersion(ctx, f.version, f.name)

@@ -39,6 +39,7 @@ var (
 	ExpressionCollations = since(4, "collations of expressions")
 	NoFollowers          = since(4, "FOLLOWERS=0")
 	WasmFunctions        = since(4, "WebAssembly functions")
+	ExchangeStages       = since(4, "exchanges in several stages")
 
 	ValueDeltas       = since(5, "large values as deltas")
 	IngestedLocks     = since(5, "SSTables of locks")
@@ -48,6 +49,8 @@ var (
 	Subpartitions     = since(5, "subpartitions")
 	VectorColumns     = since(5, "VECTOR columns")
 	MaterializedViews = since(5, "materialized views")
+	ExchangeWindows   = since(5, "windows, sorts and percentiles in exchanges")
+	BackupTasks       = since(5, "backups and restores in stores")
 
 	PlanBindings            = since(6, "plan bindings")
 	ExtendedViews           = since(6, "LEFT JOIN, UNION ALL, COUNT(DISTINCT) and variances in materialized views")

@@ -25,7 +25,6 @@ type TaskHost struct {
 	Client  *kvclient.Client
 	Cluster *backuptask.Cluster
 	StoreID uint64
-	Release string
 	// Slots is the number of cores that tasks may use.
 	Slots  int
 	Memory *executor.Memory
@@ -57,7 +56,7 @@ func (s *Store) serveTasks() {
 	})
 	if s.opts.Backfill != nil {
 		s.opts.Backfill(TaskHost{
-			Registrar: s.grpc, Client: client, Cluster: dialer.Backups(s.opts.PD), StoreID: s.id, Release: s.opts.Release, Slots: slots,
+			Registrar: s.grpc, Client: client, Cluster: dialer.Backups(s.opts.PD), StoreID: s.id, Slots: slots,
 			Memory: s.opts.Coprocessor.Memory, Spill: s.opts.Coprocessor.Spill, Logger: s.log,
 		})
 	}

@@ -36,7 +36,6 @@ type Cluster struct {
 	book    *addressBook // nil unless the placement drivers may move away from the process
 	pdAddr  string
 	zone    string
-	release string
 	client  *pdclient.Client
 	stores  []*Store
 	dialer  *Dialer
@@ -70,7 +69,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{dir: o.Dir, lock: o.Lock, log: o.Logger, zone: o.Labels["zone"], whole: o.isWhole(), stopRenewal: func() {}}
-	c.refused, c.release = make(chan error, 1), o.Release
+	c.refused = make(chan error, 1)
 	c.running, c.end = context.WithCancel(context.Background())
 	var err error
 	if c.lock == nil {
@@ -382,9 +381,6 @@ func (c *Cluster) refuse(reason error) {
 
 // PDAddr is where TiKV clients connect: addresses with commas between them.
 func (c *Cluster) PDAddr() string { return c.pdAddr }
-
-// Release returns ClusterOptions.Release.
-func (c *Cluster) Release() string { return c.release }
 
 // HasPD reports whether the process runs a placement driver, or as a node may come to.
 func (c *Cluster) HasPD() bool { return c.pd != nil || c.node != nil }

@@ -11,7 +11,7 @@ import (
 // ServeBackfill is a node.ClusterOptions.Backfill: with it, stores build indexes and table copies for DDL jobs.
 func ServeBackfill(h node.TaskHost) {
 	backfill.Register(h.Registrar, backfill.ServerOptions{
-		Stores: backfill.Stores{Cluster: h.Cluster, Release: h.Release, Logger: h.Logger},
+		Stores: backfill.Stores{Cluster: h.Cluster, Logger: h.Logger},
 		Client: h.Client, StoreID: h.StoreID, Slots: h.Slots, Space: dml.SortSpace{Memory: h.Memory, Spill: h.Spill},
 	})
 }
@@ -21,5 +21,5 @@ func backfillStores(cluster *node.Cluster, log *slog.Logger) *backfill.Stores {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &backfill.Stores{Cluster: cluster.Backups(), Release: cluster.Release(), Logger: log}
+	return &backfill.Stores{Cluster: cluster.Backups(), Logger: log}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -30,8 +29,7 @@ type failingStores struct {
 	bytes     atomic.Int64 // result bytes of all tasks so far
 	broken    atomic.Int64
 
-	version     atomic.Int64 // if not 0, tasks report this earlier version of the exchange protocol
-	ignoresKeys atomic.Bool  // senders return no keys, as in the first version
+	ignoresKeys atomic.Bool // senders return no keys, as in the first version
 }
 
 func (d *failingStores) Dial(ctx context.Context, addr string) (kvclient.Store, error) {
@@ -74,11 +72,6 @@ func (s failingStore) RunStageTask(
 	ctx context.Context, req *coprocessor.Request, broadcasts []*executor.Broadcast,
 	ready func(int64, int), complete <-chan int, sink func(executor.Batch) error,
 ) (*coprocessor.Response, error) {
-	if version := int(s.d.version.Load()); version > 0 {
-		s.d.broken.Add(1)
-		discard := func(executor.Batch) error { return nil } // the result is wrong if the gateway relies on this task
-		return s.Store.RunStageTask(ctx, req, broadcasts, func(id int64, _ int) { ready(id, version) }, complete, discard)
-	}
 	return s.Store.RunStageTask(ctx, req, broadcasts, ready, complete, func(b executor.Batch) error {
 		if s.d.bytes.Add(column.Size(b)) > s.d.taskBytes.Load() {
 			s.d.broken.Add(1)
@@ -146,18 +139,6 @@ func TestStoreDiesDuringExchange(t *testing.T) {
 		})
 		fault.Store(false)
 	}
-	const windowed = "select sum(n) from (select row_number() over (partition by x order by id) n from r where x = 3) w"
-	for version, c := range map[int64]struct {
-		query string
-		want  int64
-	}{dag.ExchangeJoins: {staged, 29}, dag.ExchangeStages: {windowed, 29 * 30 / 2}} {
-		stores.version.Store(version)
-		until(func() bool {
-			require.Equal(t, c.want, conn.ask(t, c.query))
-			return true
-		})
-	}
-	stores.version.Store(0)
 	conn.exec(t, "set scree_disabled_optimizations = ''")
 
 	stores.taskBytes.Store(11 << 20) // the result has 12 MiB

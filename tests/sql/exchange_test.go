@@ -15,7 +15,6 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/net/certificate"
-	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -73,9 +72,10 @@ func TestExchangedJoins(t *testing.T) {
 	t.Run("each store has a part", func(t *testing.T) { testExchangeShares(t, conn) })
 	t.Run("keys of all types", func(t *testing.T) { testExchangedKeys(t, conn) })
 	t.Run("groups", func(t *testing.T) { testExchangedGroups(t, conn) })
-	t.Run("windows, sorts, rollups and percentiles", func(t *testing.T) { testAnalyticalStages(t, conn) })
+	t.Run("windows, sorts and percentiles", func(t *testing.T) { testAnalyticalStages(t, conn) })
 	t.Run("own writes", func(t *testing.T) { testExchangeOwnWrites(t, conn) })
 	t.Run("stages", func(t *testing.T) { testExchangeStages(t, c, conn) })
+	t.Run("cluster version 0.3", func(t *testing.T) { testExchangeFeatures(t, c) })
 }
 
 // TestExchangeWithTLS checks that exchanges between stores work with mutual TLS.
@@ -199,18 +199,18 @@ func testAnalyticalStages(t *testing.T, conn *sql.Conn) {
 		{"Sort", "SELECT id, s FROM l ORDER BY s DESC, d, id"},
 		{"Sort", "SELECT l.id FROM l JOIN r ON l.id = r.id ORDER BY CONCAT(r.s, l.t), -l.id"},
 		{"TopN", "SELECT id FROM l ORDER BY w, id LIMIT 3000, 50"},
-		{"Expand", "SELECT u, t, COUNT(*), AVG(d), MIN(id) FROM l GROUP BY u, t WITH ROLLUP ORDER BY GROUPING(u), GROUPING(t), u, t"},
 		{"HashAgg", "SELECT MIN(id), MEDIAN(d), PERCENTILE_DISC(0.9) WITHIN GROUP (ORDER BY t), COUNT(*) FROM l GROUP BY s ORDER BY 1"},
 		{"HashAgg", "SELECT MEDIAN(w), COUNT(DISTINCT u) FROM l"},
 	} {
 		require.Equal(t, answers(t, conn, atGateway, []string{c.query}), answers(t, conn, exchanged+lowered, []string{c.query}), c.query)
 		awaitPlan(t, conn, "EXPLAIN ANALYZE "+c.query, c.operator+`\S*\t\S+\t\d+\tcop\[scree\]\t\t.*stores:\{\d`)
 	}
-	empty := []string{
+	others := []string{
+		"SELECT u, t, COUNT(*), AVG(d), MIN(id) FROM l GROUP BY u, t WITH ROLLUP ORDER BY GROUPING(u), GROUPING(t), u, t",
 		"SELECT MEDIAN(w), COUNT(*) FROM l WHERE i + d > 9999", "SELECT u, COUNT(*) FROM l WHERE i + d > 9999 GROUP BY u WITH ROLLUP",
 		"SELECT MEDIAN(k), COUNT(*) FROM (SELECT u, RANK() OVER (ORDER BY d) k FROM l) x JOIN few ON n = u WHERE n % 1000 = 999",
 	}
-	require.Equal(t, answers(t, conn, atGateway, empty), answers(t, conn, exchanged, empty))
+	require.Equal(t, answers(t, conn, atGateway, others), answers(t, conn, exchanged, others))
 	answers(t, conn, "SET scree_disabled_optimizations = ''", nil)
 }
 
@@ -227,21 +227,19 @@ func testExchangeOwnWrites(t *testing.T, conn *sql.Conn) {
 	require.Equal(t, before, answers(t, conn, exchanged, queries))
 }
 
-// The store that has all rows of a small table computes its grouping sets, and the result is that of the gateway.
-func TestRollupInOneStore(t *testing.T) {
-	parallelSlow(t)
-	c := testcluster.Start(t, testcluster.Options{Stores: 3})
-	c.Exec("CREATE TABLE t (id INT PRIMARY KEY, a INT, s VARCHAR(8) COLLATE utf8mb4_general_ci, b INT, x DECIMAL(9,2))",
-		"INSERT INTO t SELECT n, NULLIF(n % 3, 2), ELT(1 + n % 4, 'a', 'A', 'b'), n % 1999, n / 8 FROM generate_series(1, 70000) s (n)",
-		"ANALYZE TABLE t")
-	conn := connectWith(t, c.Remote())
-	for _, groups := range []string{"ROLLUP (a, s, b)", "CUBE (a, s, b)"} {
-		query := "SELECT COUNT(*), SUM(CRC32(CONCAT_WS(',', a, UPPER(s), b, g, n, m, top))) FROM (" +
-			"SELECT a, s, b, GROUPING(a, s, b) g, COUNT(*) n, AVG(x) m, MAX(x) top FROM t GROUP BY " + groups + ") r"
-		want := answers(t, conn, atGateway, []string{query})
-		require.Equal(t, want, answers(t, conn, "SET tidb_allow_mpp = ON", []string{query}), query)
-		plan, err := tpch.Rows(t.Context(), conn, "EXPLAIN ANALYZE "+query)
-		require.NoError(t, err)
-		require.Regexp(t, `(?m)Expand_.*cop\[scree\].*tasks:1}`, strings.Join(plan, "\n"))
+// testExchangeFeatures checks that stores get only the tasks that the cluster version allows. The gateway does the rest.
+func testExchangeFeatures(t *testing.T, c *testcluster.Cluster) {
+	db, _ := observedGatewayOf(c, placementOf03{c.Nodes.PD()}, "of 0.3")
+	conn := connectWith(t, db)
+	const join = "SELECT COUNT(*) FROM l JOIN r ON l.s = r.s"
+	awaitPlan(t, conn, "EXPLAIN ANALYZE "+join, `Join\S*\t\S+\t\d+\tcop\[scree\]\t\t.*stores:\{\d`)
+	for _, query := range []string{
+		"SELECT SUM(id * n) FROM (SELECT id, RANK() OVER (PARTITION BY s ORDER BY d) n FROM l) x",
+		"SELECT MAX(n) FROM (SELECT COUNT(*) n FROM l JOIN r ON l.s = r.s GROUP BY l.t) x",
+	} {
+		require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}), query)
+		plan := strings.Join(answers(t, conn, exchanged, []string{"EXPLAIN ANALYZE " + query})[0], "\n")
+		require.Contains(t, plan, "ExchangeSender")
+		require.NotContains(t, plan, "stores:{", query)
 	}
 }

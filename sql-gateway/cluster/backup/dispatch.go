@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -150,7 +151,7 @@ type remoteStore struct {
 	directFailed atomic.Bool
 }
 
-// findStores probes the stores. It returns none if one of them runs an earlier release or does not admit this client.
+// findStores probes the stores. It returns none if the cluster version is too low, or one does not admit this client.
 func (d *dispatcher) findStores(ctx context.Context) ([]*remoteStore, error) {
 	if d.Cluster == nil {
 		return nil, nil
@@ -158,6 +159,10 @@ func (d *dispatcher) findStores(ctx context.Context) ([]*remoteStore, error) {
 	metas, err := d.Cluster.PD.Stores(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if f := feature.BackupTasks; !d.Cluster.PD.Features().Active(f) { // the list of stores has brought the cluster version
+		d.addNote("cluster version %s is required for %s", f.Version(), f)
+		return nil, nil
 	}
 	metas = slices.DeleteFunc(metas, func(s *metapb.Store) bool {
 		return s.State != metapb.StoreState_Up || d.Cluster.PD.IsSlowStore(s.Id)
@@ -183,9 +188,6 @@ func (d *dispatcher) findStores(ctx context.Context) ([]*remoteStore, error) {
 	for i, err := range errs {
 		switch status.Code(err) {
 		case codes.OK:
-		case codes.Unimplemented:
-			d.addNote("store %d runs an earlier release", stores[i].id)
-			return nil, nil
 		case codes.PermissionDenied:
 			d.addNote("stores take tasks only from the certificates in security.cert-allowed-cn")
 			return nil, nil

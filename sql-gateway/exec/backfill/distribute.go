@@ -57,7 +57,7 @@ func (d *distribution) remember(s *sample) {
 
 // canDistribute reports whether stores can convert the job's rows, and any of them runs in another process.
 func (c *Copier) canDistribute(ctx context.Context) bool {
-	if c.Stores == nil || c.needsSession() {
+	if c.Stores == nil || c.needsSession() || !c.client.Features().IsFinalized() {
 		return false
 	}
 	_, remote := c.client.ExchangeStores(ctx)

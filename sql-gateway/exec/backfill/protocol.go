@@ -21,7 +21,8 @@ import (
 // The stream of opOpen stays open, and the worker lives as long as it does. To end the worker, the gateway closes its side, and
 // waits until the store has stopped all calls, removed the temporary files and ended the stream.
 //
-// Both ends must run the same release: another one may read a table's definition differently, or compute other keys from it.
+// Both ends must run the same release: another one may read a table's definition differently, or compute other keys from it. Each
+// end therefore takes part only while the cluster version is that of its own release.
 const (
 	service = "scree.Backfill"
 	method  = "Run"
@@ -43,7 +44,6 @@ type request struct {
 	Op string `json:"op"`
 	// Worker is a random name that the workers of one attempt share.
 	Worker     string              `json:"worker"`
-	Release    string              `json:"release,omitempty"`
 	Conversion *conversion         `json:"conversion,omitempty"`
 	Ranges     []kvclient.KeyRange `json:"ranges,omitempty"`
 	Routes     []route             `json:"routes,omitempty"` // by kind
@@ -69,8 +69,6 @@ type route struct {
 // Stores is how a process reaches the stores that take part in DDL jobs.
 type Stores struct {
 	Cluster *backuptask.Cluster
-	// Release is that of this process.
-	Release string
 	Logger  *slog.Logger
 }
 

@@ -98,8 +98,11 @@ func (s *server) enter(name string) *worker {
 
 // host keeps a worker until the gateway closes its side of the stream or is gone.
 func (s *server) host(stream grpc.ServerStream, r *request) error {
-	if r.Release != s.Release || r.Conversion == nil {
-		return refusal{errors.New("the store runs another release")}
+	if r.Conversion == nil {
+		return refusal{errors.New("the request has no conversion")}
+	}
+	if !s.Client.Features().IsFinalized() {
+		return refusal{errors.New("the upgrade to the store's release is not finalized")}
 	}
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()

@@ -60,7 +60,7 @@ func (c *Copier) openWorkers(ctx context.Context, stores []uint64) (open workerS
 	if err != nil {
 		return nil, err
 	}
-	r := request{Op: opOpen, Worker: rand.Text(), Release: c.Stores.Release, Conversion: c.conversion()}
+	r := request{Op: opOpen, Worker: rand.Text(), Conversion: c.conversion()}
 	all, errs := make(workerSet, len(stores)), make([]error, len(stores))
 	var opening sync.WaitGroup
 	for i, id := range stores {

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -52,11 +53,9 @@ type ExchangeOptions struct {
 	Ranges [][]kvclient.KeyRange
 	// Rows is the estimated size of the largest input. A store has one task for each RowsPerTask of its part, within bounds.
 	Rows, RowsPerTask float64
-	// Version is the dag.ExchangeVersion that the plan needs.
-	Version int
-	// OneStore runs the exchange even if all rows are on one store.
-	OneStore bool
-	// Enforced implies OneStore, and partitions by range even if that leaves most stores idle.
+	// Needs lists the features that the plan uses beyond feature.RowExchange.
+	Needs []feature.Feature
+	// Enforced runs the exchange even if all rows are on one store, and partitions by range even if that leaves most stores idle.
 	Enforced bool
 	// Repeated says that an earlier Exchange of the query was interrupted. The leaders are then confirmed by a read at TS.
 	Repeated bool
@@ -101,8 +100,13 @@ type taskStore struct {
 const maxTasksPerStore = 4
 
 // NewExchange chooses the stores of an MPP query. It returns ErrNoExchange unless at least two stores lead regions of the scans, or
-// OneStore is set. The caller closes the Exchange.
+// Enforced is set, and all needed features are active. The caller closes the Exchange.
 func NewExchange(ctx context.Context, c *kvclient.Client, opts ExchangeOptions) (*Exchange, error) {
+	for _, f := range opts.Needs {
+		if !c.Features().Active(f) {
+			return nil, fmt.Errorf("%w: cluster version %s is required for %s", ErrNoExchange, f.Version(), f)
+		}
+	}
 	leaders := map[uint64]bool{}
 	for _, ranges := range opts.Ranges {
 		if opts.Repeated {
@@ -118,7 +122,7 @@ func NewExchange(ctx context.Context, c *kvclient.Client, opts ExchangeOptions) 
 			leaders[r.Region.Leader.GetStoreId()] = true
 		}
 	}
-	if len(leaders) == 0 || len(leaders) == 1 && !opts.OneStore && !opts.Enforced {
+	if len(leaders) == 0 || len(leaders) == 1 && !opts.Enforced {
 		return nil, ErrNoExchange
 	}
 	x := &Exchange{client: c, opts: opts}
@@ -216,7 +220,7 @@ func (x *Exchange) Start(req *Request, opts StageOptions, to *Destination) (*Sta
 	if to == nil {
 		x.addResults(req, stage.tasks, opts.Sorted)
 	}
-	ready := make(chan int, len(stage.tasks))
+	ready := make(chan struct{}, len(stage.tasks))
 	x.feed(to, func() error {
 		var tasks errgroup.Group
 		for _, t := range stage.tasks {
@@ -229,10 +233,7 @@ func (x *Exchange) Start(req *Request, opts StageOptions, to *Destination) (*Sta
 	})
 	for range stage.tasks {
 		select {
-		case version := <-ready:
-			if version < x.opts.Version {
-				return nil, fmt.Errorf("%w: a store speaks version %d of the exchange protocol", ErrNoExchange, version)
-			}
+		case <-ready:
 		case <-x.ctx.Done():
 			return nil, context.Cause(x.ctx)
 		}
@@ -272,8 +273,8 @@ func (r *taskResult) done() {
 	}
 }
 
-// runTask runs one task of a stage. It sends the store's version on ready when the task can receive rows.
-func (x *Exchange) runTask(s *selector, t *storeTask, ready chan<- int) error {
+// runTask runs one task of a stage. It signals ready when the task can receive rows.
+func (x *Exchange) runTask(s *selector, t *storeTask, ready chan<- struct{}) error {
 	req := &coprocessor.Request{Tp: dag.RequestSelect, Data: s.data, StartTs: s.req.TS, Context: new(kvrpcpb.Context)}
 	if g := s.req.Governor; g != nil {
 		req.Context.ResourceControlContext = g.Control()
@@ -282,7 +283,7 @@ func (x *Exchange) runTask(s *selector, t *storeTask, ready chan<- int) error {
 	if s.to != nil {
 		sink = s.to.takeKeys
 	}
-	onReady := func(id int64, version int) { t.task = id; ready <- version }
+	onReady := func(id int64, _ int) { t.task = id; ready <- struct{}{} }
 	resp, err := t.client.RunStageTask(x.ctx, req, s.req.Given, onReady, t.complete, sink)
 	switch {
 	case errors.Is(err, executor.ErrNoRoom):

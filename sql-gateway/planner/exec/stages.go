@@ -10,10 +10,10 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -43,7 +43,7 @@ func (d *stageDriver) run(ctx context.Context, o *opener, p *physical.Reader) (e
 	if !ok {
 		return nil, fmt.Errorf("planner: runtime %T does not support exchanges", o.rt)
 	}
-	opts := distsql.ExchangeOptions{Version: dag.ExchangeJoins, RowsPerTask: expr.Threshold[float64](o.env.Expr, rowsPerTask, 64)}
+	opts := distsql.ExchangeOptions{RowsPerTask: expr.Threshold[float64](o.env.Expr, rowsPerTask, 64)}
 	opts.Repeated = d.repeated
 	o.describeStage(p, &opts)
 	exchange, err := rt.Exchange(ctx, opts)
@@ -80,19 +80,18 @@ func (d *stageDriver) run(ctx context.Context, o *opener, p *physical.Reader) (e
 func (o *opener) describeStage(p *physical.Reader, opts *distsql.ExchangeOptions) {
 	j, _ := p.StageStart().(*physical.Join)
 	if len(p.Joins()) > 0 || j != nil && len(j.Filters) > 0 || p.Exchanges()[0].Range != nil {
-		opts.Version = max(opts.Version, dag.ExchangeStages)
+		opts.Needs = append(opts.Needs, feature.ExchangeStages)
 	}
 	if p.IsAnalyticalStage() {
-		opts.Version = dag.ExchangeWindows
+		opts.Needs = append(opts.Needs, feature.ExchangeWindows)
 	}
-	opts.OneStore = opts.OneStore || p.Expands() // grouping sets cost more than their scan, and the gateway would do all of that
 	for _, x := range p.Exchanges() {
 		opts.Rows = max(opts.Rows, x.Rows)
 		if x.Reader.Exchanges() == nil {
 			ranges, _ := o.bindPath(x.Reader.Scan.Path).Ranges()
 			opts.Ranges = append(opts.Ranges, ranges)
 		} else {
-			opts.Version = max(opts.Version, dag.ExchangeStages)
+			opts.Needs = append(opts.Needs, feature.ExchangeStages)
 			o.describeStage(x.Reader, opts)
 		}
 	}

@@ -255,10 +255,6 @@ func (d *distributor) place(p Node, want demand) (a alternatives) {
 		a = d.join(p, want)
 	case *Window:
 		a = d.window(p, want)
-	case *Expand:
-		a = d.expand(p, want)
-	case *GrandTotal:
-		a = d.grandTotal(p, want)
 	default:
 		return d.gatewayOnly(p, want)
 	}
@@ -334,6 +330,10 @@ func plainInputs(p Node) (slots []*Node) {
 		}
 		return []*Node{&p.Left}
 	case *Single:
+		return []*Node{&p.Child}
+	case *Expand:
+		return []*Node{&p.Child}
+	case *GrandTotal:
 		return []*Node{&p.Child}
 	case *Stepwise:
 		return []*Node{&p.Child}

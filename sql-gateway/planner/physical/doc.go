@@ -19,7 +19,6 @@
 //	batched_key_access.go       batched_key_access
 //	exchange_aggregation.go     exchange_aggregation, exchange_elimination, exchange_percentile
 //	exchange_join.go            exchange_join, exchange_runtime_filter, range_exchange
-//	exchange_rollup.go          exchange_rollup
 //	exchange_sort.go            exchange_sort
 //	exchange_window.go          exchange_window
 //	having_pushdown.go          having_pushdown

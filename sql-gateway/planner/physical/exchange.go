@@ -58,11 +58,11 @@ func (p *Reader) Exchanges() []*Exchange {
 	}
 }
 
-// IsAnalyticalStage reports whether the tasks of the stage need dag.ExchangeWindows.
+// IsAnalyticalStage reports whether the tasks of the stage need feature.ExchangeWindows.
 func (p *Reader) IsAnalyticalStage() bool {
 	for op := p.Child; len(op.Inputs()) > 0; op = op.Inputs()[0] {
 		switch op := op.(type) {
-		case *Window, *Expand:
+		case *Window:
 			return true
 		case *Sort:
 			if !op.TopN {

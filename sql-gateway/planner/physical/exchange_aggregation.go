@@ -59,7 +59,6 @@ func (d *distributor) aggregate(p *Aggregate, want demand) (a alternatives) {
 			grouped.cost -= d.bonus
 			a.offer(grouped)
 		default:
-			d.offerSingleMerge(&a, s, p, needs, attach)
 			d.offerShuffled(&a, s, needs.flow(s.rows, p.Child.Basics().Cols), groupInput{needs, p.Keys, func() *Aggregate { return p }}, p)
 			if p.Mode == tipb.AggFunctionMode_CompleteMode && !distinct && d.Enabled(optimization.AggregationPushdown) {
 				d.offerTwoPhases(&a, s, p, n)

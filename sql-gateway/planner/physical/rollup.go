@@ -21,9 +21,6 @@ type Expand struct {
 	Level   *scalar.Column
 	// Steps group the rows of each set for the next, which has some of its keys; nil: all rows come once for each set.
 	Steps []*Aggregate
-	// merging is not nil if the rows are partial aggregates, which these functions merge. groups is then the estimate for all sets.
-	merging []*AggFunc
-	groups  float64
 }
 
 func (p *Expand) Inputs() []Node { return []Node{p.Child} }
@@ -106,14 +103,14 @@ func (pl *Planner) rollupAgg(n *logical.Aggregate, x *logical.Expand) (Node, err
 	}
 	expand := pl.newExpand(x, root.Child, root.Keys)
 	expand.id, root.id = root.id, expand.id // numbered from below
-	expand.merging = merging
+	groups := 0.0
 	for _, set := range x.Sets {
-		expand.groups += pl.groupsOfSet(full, set)
+		groups += pl.groupsOfSet(full, set)
 	}
 	if merging != nil && pl.levelsShrink(full, x.Sets) && pl.Apply(optimization.RollupCascade) {
 		expand.Steps = stepsOf(root, merging, x.Sets)
 	}
-	root.Child, root.Cols, root.Rows, root.Keys = expand, n.Columns(), min(pl.Estimate(n).Rows, expand.groups), n.Keys
+	root.Child, root.Cols, root.Rows, root.Keys = expand, n.Columns(), min(pl.Estimate(n).Rows, groups), n.Keys
 	return root, nil
 }
 
