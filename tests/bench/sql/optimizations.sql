@@ -118,10 +118,8 @@ SELECT COUNT(*) FROM page a, page b, visit, partsupp, part WHERE a.name = 'page 
   AND last_page = b.code AND ps_suppkey = supplier AND p_partkey = ps_partkey AND p_size < 4;
 
 -- [role_reversal]
-SELECT COUNT(*), MAX(remark), MAX(c.name), MAX(d.name), MAX(e.name), MAX(f.name)
-  FROM page a, page b, visit, page c, page d, page e, page f
-  WHERE a.name = 'page 7' AND b.name = 'page 7' AND first_page = a.code AND last_page = b.code
-  AND c.code = supplier AND d.code = id % 2000 AND e.code = id % 2100 AND f.code = id % 2200;
+SELECT COUNT(*), MAX(remark), MAX(s_name) FROM page a, page b, visit, supplier
+  WHERE a.name = 'page 7' AND b.name = 'page 7' AND first_page = a.code AND last_page = b.code AND s_suppkey = supplier;
 
 -- [outer_join_simplification]
 SELECT COUNT(*) FROM lineitem LEFT JOIN orders ON o_orderkey = l_orderkey WHERE o_orderdate = '1995-01-01';
@@ -380,7 +378,8 @@ SELECT MAX(n) FROM (SELECT COUNT(*) AS n FROM orders GROUP BY o_comment) t;
 SELECT MAX(n) FROM (SELECT COUNT(*) AS n FROM lineitem GROUP BY l_partkey, l_extendedprice, l_shipdate) t;
 
 -- [parallel_join elapsed]
-SELECT COUNT(*) FROM orders a JOIN orders b ON a.o_custkey = b.o_custkey AND a.o_totalprice > b.o_totalprice + 300000;
+SELECT COUNT(*) FROM orders a JOIN orders b ON a.o_clerk = b.o_clerk AND a.o_orderdate = b.o_orderdate
+  AND a.o_comment < b.o_comment;
 
 -- [null_aware_index]
 SELECT COUNT(*) FROM (SELECT NULLIF(s_nationkey, 7) AS a, s_acctbal AS b FROM supplier WHERE s_suppkey <= 500) t
@@ -512,13 +511,9 @@ SELECT MAX(m) FROM (SELECT MEDIAN(l_extendedprice) AS m FROM lineitem GROUP BY l
 -- [exchange_sort production busiest]
 SELECT l_extendedprice FROM lineitem ORDER BY l_partkey, l_shipdate, l_extendedprice LIMIT 1 OFFSET 100000;
 
--- [exchange_rollup production busiest]
-SELECT COUNT(*), MAX(total) FROM (SELECT SUM(o_totalprice) AS total FROM orders
-  GROUP BY o_orderstatus, o_orderpriority, o_custkey WITH ROLLUP) t;
-
 -- [exchange_stages production busiest]
-SELECT SUM(ps_supplycost * l_quantity), SUM(o_totalprice)
-  FROM lineitem JOIN partsupp ON l_partkey = ps_partkey AND l_suppkey = ps_suppkey JOIN orders ON l_orderkey = o_orderkey;
+SELECT MAX(r) FROM (SELECT RANK() OVER (PARTITION BY l_partkey ORDER BY total) AS r
+  FROM (SELECT l_partkey, SUM(l_extendedprice) AS total FROM lineitem GROUP BY l_partkey, l_shipdate) g) t;
 
 -- [exchange_runtime_filter production busiest]
 SET tidb_broadcast_join_threshold_count = 100000;
@@ -527,9 +522,8 @@ SELECT COUNT(*) FROM lineitem a JOIN lineitem b ON a.l_partkey = b.l_partkey AND
   WHERE a.l_suppkey < 400;
 
 -- [exchange_elimination production busiest]
-SELECT MAX(n) FROM (SELECT COUNT(*) AS n FROM lineitem a JOIN lineitem b ON a.l_partkey = b.l_partkey
-  AND a.l_shipdate = b.l_shipdate
-  GROUP BY a.l_partkey, a.l_shipdate) t;
+SELECT MAX(a + b), MAX(l_comment) FROM (SELECT l_comment, RANK() OVER (PARTITION BY l_partkey ORDER BY l_shipdate) AS a,
+  RANK() OVER (PARTITION BY l_partkey ORDER BY l_extendedprice) AS b FROM lineitem) t;
 
 -- [range_exchange production busiest]
 SELECT COUNT(*) FROM lineitem a JOIN lineitem b ON a.l_orderkey = b.l_orderkey AND a.l_shipdate > b.l_receiptdate;
