@@ -328,11 +328,19 @@ func (r *jsonReader) number() (typ byte, err error) {
 	return r.appendNumber(string(r.s[start:r.i]), integer)
 }
 
+// parsedIntegerType returns the type of an integer in JSON text. As in MySQL, it is unsigned if it needs more than 32 bits.
+func parsedIntegerType(v int64) byte {
+	if v > math.MaxUint32 {
+		return JSONUint64
+	}
+	return JSONInt64
+}
+
 func (r *jsonReader) appendNumber(s string, integer bool) (typ byte, err error) {
 	if integer {
 		if v, err := strconv.ParseInt(s, 10, 64); err == nil {
 			r.out = binary.LittleEndian.AppendUint64(r.out, uint64(v))
-			return JSONInt64, nil
+			return parsedIntegerType(v), nil
 		}
 		if v, err := strconv.ParseUint(s, 10, 64); err == nil {
 			r.out = binary.LittleEndian.AppendUint64(r.out, v)

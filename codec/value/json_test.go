@@ -124,6 +124,7 @@ func TestJSONPath(t *testing.T) {
 
 func TestJSONTypes(t *testing.T) {
 	for _, c := range [][2]string{{`{}`, "OBJECT"}, {`[]`, "ARRAY"}, {`null`, "NULL"}, {`true`, "BOOLEAN"}, {`1`, "INTEGER"}, {`1.5`, "DOUBLE"}, {`"s"`, "STRING"},
+		{`4294967295`, "INTEGER"}, {`-4294967296`, "INTEGER"}, {`4294967296`, "UNSIGNED INTEGER"},
 		{`18446744073709551615`, "UNSIGNED INTEGER"}} {
 		name, err := JSONTypeName(parseJSON(t, c[0]))
 		require.NoError(t, err)

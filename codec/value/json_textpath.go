@@ -59,7 +59,7 @@ func appendPlainScalar(dst, s []byte) (_ []byte, ok bool) {
 	if n == 0 || n > digitsMax || byteAt(s, n) == '.' {
 		return nil, false
 	}
-	return appendJSON64(dst, JSONInt64, word), true
+	return appendJSON64(dst, parsedIntegerType(int64(word)), word), true
 }
 
 // jsonFinder skips over JSON text and notes where the value at a path begins. Its methods take the offset of a token and return the

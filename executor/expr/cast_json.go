@@ -102,7 +102,7 @@ type jsonScalar struct {
 // scalarAt reads the document at row i; containers and opaque values have neither word nor text.
 func (f *frame) scalarAt(i int) (jsonScalar, error) {
 	doc := f.a[0].str(i)
-	if len(doc) == 1+8 && doc[0] == value.JSONInt64 { // valid whatever its bits
+	if len(doc) == 1+8 && (doc[0] == value.JSONInt64 || doc[0] == value.JSONUint64) { // valid whatever its bits
 		return jsonScalar{kind: doc[0], word: binary.LittleEndian.Uint64(doc[1:])}, nil
 	}
 	if err := value.ValidateJSON(doc); err != nil {
