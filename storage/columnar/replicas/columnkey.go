@@ -95,22 +95,26 @@ func ScannedColumns(e *tipb.Executor) []*tipb.ColumnInfo {
 func columnKey(e *tipb.Executor, i int) ([]byte, error) {
 	if e.IdxScan == nil {
 		ts := e.TblScan
-		one := tipb.TableScan{Columns: withoutKeyFlags(ts.Columns[i : i+1]), PrimaryColumnIds: ts.PrimaryColumnIds, PrimaryPrefixColumnIds: ts.PrimaryPrefixColumnIds}
+		one := tipb.TableScan{Columns: canonical(ts.Columns[i : i+1]), PrimaryColumnIds: ts.PrimaryColumnIds, PrimaryPrefixColumnIds: ts.PrimaryPrefixColumnIds}
 		return one.Marshal()
 	}
 	is := e.IdxScan
 	handles := max(i+1-(len(is.Columns)-len(is.PrimaryColumnIds)), 0)
-	upTo := tipb.IndexScan{Columns: withoutKeyFlags(is.Columns[:i+1]), PrimaryColumnIds: is.PrimaryColumnIds[:handles]}
+	upTo := tipb.IndexScan{Columns: canonical(is.Columns[:i+1]), PrimaryColumnIds: is.PrimaryColumnIds[:handles]}
 	return upTo.Marshal()
 }
 
-// withoutKeyFlags clears the flags that say which secondary indexes a column is in, so that ADD INDEX does not change its key.
-func withoutKeyFlags(columns []*tipb.ColumnInfo) []*tipb.ColumnInfo {
+// canonical removes what does not affect the stored values of columns. ADD INDEX sets the flags of secondary indexes. Plans read a
+// TIMESTAMP as a DATETIME where they need it in UTC, which is how segments have it.
+func canonical(columns []*tipb.ColumnInfo) []*tipb.ColumnInfo {
 	const flagMultipleKey, flagPartOfKey = 1 << 3, 1 << 14
 	out := make([]*tipb.ColumnInfo, len(columns))
 	for i, c := range columns {
 		cleared := *c
 		cleared.Flag &^= column.FlagUniqueKey | flagMultipleKey | flagPartOfKey
+		if cleared.Tp == column.TypeTimestamp {
+			cleared.Tp = column.TypeDatetime
+		}
 		out[i] = &cleared
 	}
 	return out
