@@ -22,6 +22,8 @@ import (
 //
 // A hibernating follower cannot detect the failure of its leader. Stores that share hibernating regions therefore exchange store
 // heartbeats, which are messages with region id 0. If a store is silent for an election timeout, all peers that depend on it wake.
+// A store with many others sends its heartbeats less often, and the timeout grows by as much as their interval; see
+// slowstore.Detector.Pace. That delays only idle regions, because a client that cannot reach a leader wakes the followers.
 //
 // Hibernation is safe because it only stops clocks: it can lengthen the time during which a follower refuses to vote, but never
 // shorten it. Stores older than 8.5.3 do not respond to the request, so their regions stay awake.
@@ -189,18 +191,20 @@ func (l *writeLoop) wake(p *peer) {
 // tickRemoteStores sends store heartbeats and wakes the peers that depend on a silent store. If this store is unfit to lead, it
 // wakes all peers so that leadership can be transferred.
 func (l *writeLoop) tickRemoteStores() {
-	l.sinceBeat = (l.sinceBeat + 1) % l.store.cfg.HeartbeatTicks
+	cfg := &l.store.cfg
+	l.storeTicks++
 	for _, id := range slices.Sorted(maps.Keys(l.companions)) {
-		c := l.companions[id]
+		c, interval := l.companions[id], cfg.HeartbeatTicks*l.store.detector.Pace(id)
+		timeout := cfg.electionTime()*time.Duration(l.slowdown) + time.Duration(interval-cfg.HeartbeatTicks)*cfg.TickInterval
 		switch {
 		case c == nil:
 		case l.store.health.unfit():
 			l.wakeDependents(c)
-		case l.now.Sub(c.heard) > l.store.cfg.electionTime()*time.Duration(l.slowdown):
+		case l.now.Sub(c.heard) > timeout:
 			for _, p := range l.wakeDependents(c) {
 				p.catchUpTicks()
 			}
-		case l.sinceBeat == 0:
+		case l.storeTicks%interval == 0:
 			l.sendStoreHeartbeat(c)
 		}
 	}

@@ -69,7 +69,7 @@ type writeLoop struct {
 	lastFirst        map[uint64]uint64 // by store ID: acknowledgements at that store's last one
 
 	companions map[uint64]*remoteStore // by store id, see hibernate.go
-	sinceBeat  int                     // ticks since the last heartbeats to them
+	storeTicks int                     // calls of tickRemoteStores
 
 	slowdown int // at the last tick; see slowdown.go
 }

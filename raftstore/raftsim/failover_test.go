@@ -39,12 +39,17 @@ func simulate(t *testing.T, seed uint64, f func(*raftsim.Cluster, *raftsim.World
 }
 
 func simulateWith(t *testing.T, seed uint64, cfg raftstore.Config, f func(*raftsim.Cluster, *raftsim.World) error) {
+	simulateOn(t, seed, replicas, cfg, f)
+}
+
+// simulateOn begins with one region that has a peer on each of the stores.
+func simulateOn(t *testing.T, seed uint64, stores int, cfg raftstore.Config, f func(*raftsim.Cluster, *raftsim.World) error) {
 	cryptotest.SetGlobalRandom(t, seed)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(t *testing.T) {
 		w := raftsim.NewWorld(seed, raftsim.Bubble{Wait: synctest.Wait, Sleep: time.Sleep, Now: time.Now})
-		c := raftsim.NewCluster(w, raftsim.Options{Machines: replicas, Raft: cfg})
-		err := c.Start(firstRegion())
+		c := raftsim.NewCluster(w, raftsim.Options{Machines: stores, Raft: cfg})
+		err := c.Start(regionOn(stores))
 		if err == nil {
 			err = w.Run("a leader", time.Minute, func() bool { return leaderOf(c) != nil })
 		}

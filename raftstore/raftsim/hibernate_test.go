@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/eraftpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
+	"github.com/pingcap/kvproto/pkg/raft_serverpb"
+	"github.com/stretchr/testify/assert"
 
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftsim"
@@ -46,6 +49,34 @@ func TestHibernation(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A store with many others sends no more heartbeats than one with four. Their interval exceeds the election timeout, but the region
+// stays asleep until its leader dies.
+func TestHibernationAmongManyStores(t *testing.T) {
+	const stores, length, heartbeatsPerSecond = 25, 12, 4 * 5
+	cfg := raftstore.Config{TickInterval: 100 * time.Millisecond, HousekeepInterval: time.Second, HibernateAfter: time.Second}
+	simulateOn(t, 1, stores, cfg, func(c *raftsim.Cluster, w *raftsim.World) error {
+		if err := errors.Join(pass(w, 10*time.Second), allHibernate(c, w)); err != nil {
+			return err
+		}
+		var heartbeats, awake atomic.Int64
+		leader := leaderOf(c).ID
+		c.DropMessages(func(m *raft_serverpb.RaftMessage) bool {
+			if m.RegionId != 0 {
+				awake.Add(1)
+			} else if m.ExtraMsg != nil && m.FromPeer.StoreId == leader {
+				heartbeats.Add(1)
+			}
+			return false
+		})
+		err := pass(w, length*time.Second)
+		assert.InEpsilon(t, length*heartbeatsPerSecond, heartbeats.Load(), 0.11)
+		assert.Zero(t, awake.Load(), "messages of the region")
+		took, failed := failover(c, w)
+		assert.Less(t, took, 5*time.Second)
+		return errors.Join(err, failed)
+	})
 }
 
 func hibernates(m *raftsim.Machine) bool {

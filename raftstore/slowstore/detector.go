@@ -2,6 +2,7 @@ package slowstore
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +14,9 @@ const (
 	roundsPerSecond = 5
 	// Interval is the time between two calls of Detector.Round.
 	Interval = time.Second / roundsPerSecond
+
+	// probesPerRound is the number of responsive peers that a store probes in one round.
+	probesPerRound = 4
 
 	// warmUpRounds is the time in which a store that has started sets up its connections. It is not judged meanwhile.
 	warmUpRounds = 2 * roundsPerSecond
@@ -54,9 +58,10 @@ type peer struct {
 	since       uint64 // the round in which its incarnation was first seen
 	incarnation uint64
 	peers       uint64
+	padded      uint64 // the round of its last padded probe
 	report      message
 	reported    uint64 // round
-	heartbeats  int    // rounds with raft heartbeats since its last message
+	heartbeats  uint64 // rounds with raft heartbeats since its last message
 	heartbeat   uint64 // the last of them
 }
 
@@ -98,6 +103,21 @@ func (d *Detector) peer(id uint64) *peer {
 	return nil
 }
 
+// pace returns the number of rounds in which a store probes all its responsive peers once.
+func pace(peers uint64) uint64 { return (max(peers, 1)-1)/probesPerRound + 1 }
+
+// Pace returns the factor by which this store and another one stretch the intervals of periodic messages to each other. It grows
+// with their number of peers, so that the rate of such messages is bounded for each store. Both get the same result once they have
+// heard of each other. It is 1 for a store that does not take part in the protocol.
+func (d *Detector) Pace(store uint64) int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if p := d.peer(store); p != nil && p.aware {
+		return int(pace(max(uint64(len(d.peers)), min(p.peers, math.MaxUint16))))
+	}
+	return 1
+}
+
 // RecordData counts bytes of entries or snapshots that have arrived from a store.
 func (d *Detector) RecordData(from uint64, bytes int) {
 	d.mu.Lock()
@@ -113,7 +133,7 @@ func (d *Detector) RecordHeartbeat(from uint64) {
 	defer d.mu.Unlock()
 	if p := d.peer(from); p != nil && p.aware && p.heartbeat != d.round {
 		p.heartbeat = d.round
-		if p.heartbeats++; p.heartbeats >= unawareRounds {
+		if p.heartbeats++; p.heartbeats >= unawareRounds*pace(uint64(len(d.peers))) {
 			*p = peer{id: from}
 		}
 	}
@@ -159,7 +179,8 @@ func (d *Detector) Round(now time.Time, load Load) (out []Packet, slow []Verdict
 	d.round++
 	d.load = load
 	// Each peer gets one padded probe a second, or fewer in a large cluster: at most one leaves in a round.
-	padEvery := uint64(max(roundsPerSecond, len(d.peers)))
+	padEvery, hasPadded := uint64(max(roundsPerSecond, len(d.peers))), false
+	period := pace(uint64(len(d.peers)))
 	var probed []*peer
 	for i, p := range d.peers {
 		if !p.aware {
@@ -168,14 +189,23 @@ func (d *Detector) Round(now time.Time, load Load) (out []Packet, slow []Verdict
 		if probed = append(probed, p); d.round-p.since == warmUpRounds { // the first probes only measure the distance
 			clear(p.probes[:])
 		}
-		p.advance(now, d.round)
-		out = append(out, d.packet(p, message{kind: kindProbe, round: d.round, padded: d.round%padEvery == uint64(i)}))
+		p.age(now, d.round)
+		if isTurn := (d.round+uint64(i))%period == 0; !isTurn && !p.suspected && p.isCalm() && d.round-p.since > warmUpRounds {
+			p.repeat(d.round)
+			continue
+		}
+		p.begin(now, d.round)
+		padded := !hasPadded && d.round-p.padded >= padEvery
+		if padded {
+			p.padded, hasPadded = d.round, true
+		}
+		out = append(out, d.packet(p, message{kind: kindProbe, round: d.round, padded: padded}))
 	}
 	suspects := findSuspects(probed, d.round, load.Slowdown)
 	if invariants.Enabled && 2*len(suspects) > len(d.peers) {
 		invariants.Failf("store %d suspects %v, of %d peers", d.self, suspects, len(d.peers))
 	}
-	if len(suspects)+len(d.suspects) > 0 || d.round%roundsPerSecond == 1 {
+	if len(suspects)+len(d.suspects) > 0 || d.round%(roundsPerSecond*period) == 1 {
 		for _, p := range d.peers {
 			out = append(out, d.packet(p, message{kind: kindReport, suspects: suspects, name: d.name}))
 		}

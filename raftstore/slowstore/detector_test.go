@@ -23,6 +23,7 @@ type fixture struct {
 	links     map[[2]uint64]time.Duration
 	load      map[uint64]Load
 	eachRound func()
+	packets   int // sent so far
 	arrivals  map[time.Duration][]func()
 	verdicts  map[uint64][]Verdict // the last ones of each store
 }
@@ -53,6 +54,7 @@ func (f *fixture) start(id uint64) {
 func (f *fixture) clock() time.Time { return time.Unix(0, int64(f.now)) }
 
 func (f *fixture) send(from uint64, packets []Packet) {
+	f.packets += len(packets)
 	for _, p := range packets {
 		at := f.now + max(step, f.latency[from], f.latency[p.To], f.links[[2]uint64{from, p.To}])
 		f.arrivals[at] = append(f.arrivals[at], func() { f.send(p.To, f.detectors[p.To-1].Receive(f.clock(), from, p.Data)) })
@@ -125,7 +127,7 @@ func TestVerdicts(t *testing.T) {
 			}
 		}},
 	} {
-		for stores := 2; stores <= 7; stores++ {
+		for _, stores := range []int{2, 3, 4, 5, 6, 7, 13} {
 			f := newFixture(stores)
 			if test.change(f); stores == 2 {
 				require.Empty(t, f.run(30), "%s: neither of two stores can be blamed", name)
@@ -136,6 +138,22 @@ func TestVerdicts(t *testing.T) {
 			require.Len(t, f.verdicts[2], len(test.slow), "%s, %d stores", name, stores)
 		}
 	}
+}
+
+// A store in a large cluster sends no more packets than one in a small cluster, and a slow store is still found.
+func TestTrafficIsBounded(t *testing.T) {
+	packetsOfEach := func(f *fixture) int {
+		f.run(30)
+		f.packets = 0
+		require.Empty(t, f.run(20))
+		return f.packets / len(f.detectors)
+	}
+	small, large := newFixture(probesPerRound+1), newFixture(20*probesPerRound+1)
+	require.Equal(t, packetsOfEach(small), packetsOfEach(large))
+	require.Equal(t, 1, small.detectors[0].Pace(2))
+	require.Equal(t, 20, large.detectors[0].Pace(2))
+	large.latency[1] = 100 * time.Millisecond
+	require.Equal(t, []uint64{1}, large.run(8))
 }
 
 // The slow store and its peers agree. It recovers after a probation, which is longer after a relapse.

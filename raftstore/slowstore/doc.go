@@ -8,6 +8,9 @@
 // nothing is still measured. Three things are not held against a store: its distance, the time behind bulk data that moves, and
 // the time that its busy process waits for a CPU.
 //
+// A store with many peers probes them in turn, so that its traffic does not grow with the cluster. After one late probe, it probes
+// that peer in every round.
+//
 // # Verdict
 //
 // A store suspects a peer whose delay is persistently far above that of its other peers. It sends its suspects to all peers, in

@@ -1,6 +1,9 @@
 package slowstore
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 const (
 	// windowRounds is the number of recent probes that count.
@@ -53,8 +56,8 @@ func (w *window) recordOutbound(counter uint64) {
 	w.counter = counter
 }
 
-// advance ages the pending probes, and replaces the oldest probe with that of a new round.
-func (w *window) advance(now time.Time, round uint64) {
+// age updates the delays of the pending probes at the start of a round. A call of begin or repeat follows.
+func (w *window) age(now time.Time, round uint64) {
 	if round%distanceRounds == 0 {
 		w.shortest = [2]time.Duration{distanceMax, w.shortest[0]}
 	}
@@ -63,7 +66,23 @@ func (w *window) advance(now time.Time, round uint64) {
 			p.network = w.networkDelay(p, now)
 		}
 	}
+}
+
+// begin replaces the oldest probe with that of a new round.
+func (w *window) begin(now time.Time, round uint64) {
 	w.probes[round%windowRounds] = probe{round: round, sent: now, carried: w.carried(), cpu: w.cpu, pending: true}
+}
+
+// isCalm reports whether all recent probes have returned without a delay that could count as late.
+func (w *window) isCalm() bool {
+	return !slices.ContainsFunc(w.probes[:], func(p probe) bool { return p.pending || p.delay() > delayMin })
+}
+
+// repeat lets the last result stand for a round without a probe. The window must be calm.
+func (w *window) repeat(round uint64) {
+	last := w.probes[(round-1)%windowRounds]
+	last.round = round
+	w.probes[round%windowRounds] = last
 }
 
 // complete records the echo of a probe.
