@@ -13,6 +13,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/raftstore/raftlog"
 	"github.com/scree-db/scree/storage"
@@ -262,7 +263,7 @@ func (SystemClock) Now() time.Time { return time.Now() }
 
 // NewTicker implements Clock.
 func (SystemClock) NewTicker(d time.Duration) (<-chan time.Time, func()) {
-	t := time.NewTicker(d)
+	t := clock.NewTicker(d)
 	return t.C, t.Stop
 }
 

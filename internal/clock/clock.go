@@ -18,9 +18,9 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Every calls step at the end of each interval, until ctx ends.
+// Every calls step at each tick of a Ticker, until ctx ends.
 func Every(ctx context.Context, interval time.Duration, step func()) {
-	tick := time.NewTicker(interval)
+	tick := NewTicker(interval)
 	defer tick.Stop()
 	for {
 		select {

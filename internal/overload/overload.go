@@ -62,12 +62,12 @@ func Monitor(ctx context.Context, log *slog.Logger) {
 	defer yielding.Store(false)
 	var e estimator
 	for {
-		begin := time.Now()
-		if clock.Sleep(ctx, sampleInterval) != nil {
+		begin, pause := time.Now(), clock.Coalesce(sampleInterval)
+		if clock.Sleep(ctx, pause) != nil {
 			return
 		}
 		yield.Now()
-		before := shift.Swap(e.add(time.Since(begin) - sampleInterval))
+		before := shift.Swap(e.add(time.Since(begin) - pause))
 		usual.Store(int64(e.usual()))
 		yielding.Store(e.shift > 0 || slices.Max(e.delays[:]) > yieldDelay)
 		switch {

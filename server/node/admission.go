@@ -87,7 +87,7 @@ func (s *Store) onReconnect() {
 
 // keepStamping writes and reports stamps until ctx ends or the store is refused. It may hang with the disk.
 func (s *Store) keepStamping(ctx context.Context) {
-	ticker := time.NewTicker(admission.StepEvery)
+	ticker := clock.NewTicker(admission.StepEvery)
 	defer ticker.Stop()
 	for {
 		select {

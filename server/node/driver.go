@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/storage/engine"
@@ -68,7 +69,7 @@ func startDriver(ctx context.Context, o pd.Options, dir string, refused func(err
 
 // maintainReserve adjusts the reserved disk space periodically until ctx is done.
 func (d *driver) maintainReserve(ctx context.Context, disk *engine.Disk) {
-	tick := time.NewTicker(healthEvery)
+	tick := clock.NewTicker(healthEvery)
 	defer tick.Stop()
 	for {
 		if err := disk.MaintainReserve(); err != nil {
@@ -97,7 +98,7 @@ func (d *driver) TS(ctx context.Context) (ts uint64, ok bool, err error) { retur
 // run restarts the placement driver whenever the CA certificates change. It returns when ctx is done or the member is removed.
 func (d *driver) run(ctx context.Context) {
 	known := d.tls.Authorities()
-	tick := time.NewTicker(caPollInterval)
+	tick := clock.NewTicker(caPollInterval)
 	defer tick.Stop()
 	for {
 		select {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/raftstore"
 )
@@ -20,7 +21,7 @@ const (
 
 // heartbeats reports the store's state to the placement driver, until it stops.
 func (s *Store) heartbeats() {
-	ticker := time.NewTicker(healthEvery)
+	ticker := clock.NewTicker(healthEvery)
 	defer ticker.Stop()
 	var last time.Time
 	var told raftstore.Health
@@ -82,7 +83,7 @@ func (s *Store) heartbeat(ctx context.Context, health raftstore.Health) (*pdpb.R
 
 // maintainDisk keeps space in reserve, and has columnar segments make room. It may hang with the disk.
 func (s *Store) maintainDisk(ctx context.Context) {
-	ticker := time.NewTicker(healthEvery)
+	ticker := clock.NewTicker(healthEvery)
 	defer ticker.Stop()
 	for {
 		if err := s.disk.MaintainReserve(); err != nil {

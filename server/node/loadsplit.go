@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -13,7 +14,7 @@ const loadSplitInterval = time.Second
 // splitHotRegions performs load-based splits until ctx is done. The placement driver then spreads the resulting regions over the
 // stores. A region with a single replica is not split, because no other store could serve a part of it.
 func (s *Store) splitHotRegions(ctx context.Context) {
-	ticker := time.NewTicker(loadSplitInterval)
+	ticker := clock.NewTicker(loadSplitInterval)
 	defer ticker.Stop()
 	for last := time.Now(); ; {
 		select {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/storage/cachebudget"
 )
 
@@ -64,7 +65,7 @@ func (s *Store) openBudget(context.Context) error {
 // balanceCaches keeps the store's caches within its budget until ctx is done. It applies their limits periodically and whenever
 // Cluster.MakeRoom is called.
 func (s *Store) balanceCaches(ctx context.Context) {
-	ticker := time.NewTicker(time.Second)
+	ticker := clock.NewTicker(time.Second)
 	defer ticker.Stop()
 	for {
 		select {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/admission"
 	"github.com/scree-db/scree/server/pd"
@@ -184,7 +185,7 @@ func (n *nodeDriver) run(ctx context.Context, settled func()) {
 			n.afterStart(err)
 		case <-n.stopped:
 			n.afterRemoval()
-		case <-time.After(pause):
+		case <-time.After(clock.Coalesce(pause)):
 		}
 	}
 }

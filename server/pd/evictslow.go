@@ -88,7 +88,7 @@ func (a *evictionAttempts) due(now time.Time, needed bool, delay time.Duration) 
 func (s *Server) evictSlowLeaders(ctx context.Context) {
 	var takeovers, resignations evictionAttempts
 	var etcdLeader uint64 // the last known one: if the first successor deposes it and loses the election, the next must go on
-	for self := s.elections.member; clock.Sleep(ctx, evictionPoll) == nil; {
+	for self := s.elections.member; clock.Sleep(ctx, clock.Coalesce(evictionPoll)) == nil; {
 		now, timeout := time.Now(), overload.Stretch(s.o.Etcd.ElectionTimeout)
 		etcdLeader = cmp.Or(s.etcd.Server.Lead(), etcdLeader)
 		s.fitness.set(!s.avoids(self))

@@ -67,7 +67,7 @@ type handover struct {
 // watchClients runs the handover protocol until ctx is done.
 func (s *Server) watchClients(ctx context.Context) {
 	h := &handover{s: s}
-	for clock.Sleep(ctx, handoverPoll) == nil {
+	for clock.Sleep(ctx, clock.Coalesce(handoverPoll)) == nil {
 		if s.voters() == 1 {
 			continue
 		}

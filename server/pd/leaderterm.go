@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
+
+	"github.com/scree-db/scree/internal/clock"
 )
 
 // leaderTerm is the state of this member during one term as leader.
@@ -87,7 +89,7 @@ func (r *leaderTerm) run(ctx context.Context, header func(error) *pdpb.ResponseH
 }
 
 func eachTick(ctx context.Context, task func()) {
-	ticker := time.NewTicker(tickInterval)
+	ticker := clock.NewTicker(tickInterval)
 	defer ticker.Stop()
 	for {
 		select {

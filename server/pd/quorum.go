@@ -119,7 +119,7 @@ func (s streamWithContext) Context() context.Context { return s.ctx }
 // watchQuorum keeps s.attachment up to date until ctx is done. A linearizable read needs a round trip to etcd's leader, and one
 // from there to a majority.
 func (s *Server) watchQuorum(ctx context.Context) {
-	for confirmed := time.Now(); clock.Sleep(ctx, quorumPoll) == nil; {
+	for confirmed := time.Now(); clock.Sleep(ctx, clock.Coalesce(quorumPoll)) == nil; {
 		var err error
 		limit := s.o.Etcd.detachTimeout()
 		if s.voters() > 1 {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/authz"
@@ -26,7 +27,7 @@ const reconcileTimeout = 10 * time.Second
 
 // reconcileMembers keeps the placement drivers on live nodes until ctx is done.
 func (s *Server) reconcileMembers(ctx context.Context, term *leaderTerm) {
-	tick := time.NewTicker(tickInterval)
+	tick := clock.NewTicker(tickInterval)
 	defer tick.Stop()
 	for {
 		select {

@@ -28,7 +28,7 @@ const (
 
 // followWorkload runs until ctx is done or the leadership has been transferred.
 func (s *Server) followWorkload(ctx context.Context, term *leaderTerm) {
-	for clock.Sleep(ctx, tickInterval) == nil {
+	for clock.Sleep(ctx, clock.Coalesce(tickInterval)) == nil {
 		addr, all := term.preferredMember(), s.listMembers().all
 		at := slices.IndexFunc(all, func(m *pdpb.Member) bool { return m.Name == addr })
 		if at < 0 || all[at].MemberId == s.elections.member || s.avoids(all[at].MemberId) {

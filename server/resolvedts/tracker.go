@@ -22,6 +22,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/txn"
@@ -92,7 +93,7 @@ func New(d Deps) *Tracker {
 
 // Run looks at the regions until ctx ends.
 func (t *Tracker) Run(ctx context.Context) {
-	ticker := time.NewTicker(t.d.Interval)
+	ticker := clock.NewTicker(t.d.Interval)
 	defer ticker.Stop()
 	for {
 		if err := t.Advance(ctx); err != nil && ctx.Err() == nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 	"github.com/pingcap/kvproto/pkg/tikvpb"
+	"google.golang.org/grpc"
 
 	"github.com/scree-db/scree/internal/net/mux"
 )
@@ -102,8 +103,11 @@ func (l *lane) muxMethod() (m mux.Method, ok bool) {
 
 // setMuxAddress replaces the lane's multiplexed connection. The caller holds connMu.
 func (l *lane) setMuxAddress(addr string) {
-	o := &l.t.opts
-	client := mux.NewClient(addr, mux.ClientOptions{TLS: o.TLS, Dial: o.Router.DialDirect, ClusterID: o.ClusterID, Logger: o.Logger})
+	o, conn := &l.t.opts, l.conn
+	client := mux.NewClient(addr, mux.ClientOptions{
+		TLS: o.TLS, Dial: o.Router.DialDirect, ClusterID: o.ClusterID, Logger: o.Logger,
+		Fallback: func() *grpc.ClientConn { return conn },
+	})
 	if old := l.mux.Swap(client); old != nil {
 		old.Close()
 	}

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/direct"
 	"github.com/scree-db/scree/internal/overload"
 )
@@ -39,6 +40,8 @@ const (
 // While calls are open and no byte arrives, the connection calls the peer's health service. Any byte from the peer proves it
 // alive, so calls may take as long as they like. If none comes, the network connection is closed: open calls fail with
 // Unavailable, and so do new ones until a new connection is there.
+//
+// A permanent stream without responses counts as a call only from when it sends until a byte arrives.
 //
 // Connections without calls are pinged every 10 s, which keeps firewalls from forgetting them, and detects those that are silent.
 //
@@ -128,15 +131,33 @@ func (l *liveness) stream(ctx context.Context, desc *grpc.StreamDesc, cc *grpc.C
 		end()
 		return nil, p.redial(cc, err)
 	}
+	live := &liveStream{ClientStream: s, oneReply: !desc.ServerStreams}
+	if live.oneReply && isPermanent(method) && l.balanced == nil {
+		live.receiver = p
+		p.oneWay.Add(1)
+		leave := end
+		end = sync.OnceFunc(func() { p.oneWay.Add(-1); leave() })
+	}
 	stop := context.AfterFunc(ctx, end)
-	return &liveStream{ClientStream: s, oneReply: !desc.ServerStreams, end: func() { stop(); end() }}, nil
+	live.end = func() { stop(); end() }
+	return live, nil
 }
 
 // liveStream reports when a stream has ended: by its context, an error, or its only reply.
 type liveStream struct {
 	grpc.ClientStream
 	oneReply bool
+	receiver *livePeer // nil unless the stream is one-way
 	end      func()
+}
+
+func (s *liveStream) SendMsg(m any) error {
+	if p := s.receiver; p != nil {
+		p.sending.Add(1) // flow control may block the message while earlier ones are acknowledged
+		defer func() { p.unconfirmed.Store(true); p.sending.Add(-1) }()
+		p.startWatch()
+	}
+	return s.ClientStream.SendMsg(m)
 }
 
 func (s *liveStream) RecvMsg(m any) error {
@@ -153,6 +174,9 @@ type callCounts struct {
 	calls atomic.Int64                    // under way
 	// permanent and transfers count the streams among calls; see isPermanent.
 	permanent, transfers atomic.Int64
+	// oneWay counts the permanent streams without responses, and sending those of them that are in SendMsg.
+	oneWay, sending atomic.Int64
+	probed          atomic.Int64 // when the last probes started, in Unix nanoseconds
 }
 
 // livePeer is the other end of a ClientConn.
@@ -160,6 +184,8 @@ type livePeer struct {
 	*liveness
 	*callCounts
 	addr string
+
+	unconfirmed atomic.Bool // a one-way stream has sent a message since the last read
 
 	heard    atomic.Uint64 // reads that brought something
 	watched  atomic.Bool   // watch runs
@@ -237,7 +263,7 @@ func (p *livePeer) redial(cc *grpc.ClientConn, err error) error {
 // watch runs while calls are under way. It counts ticks and compares no times: a process that has been stopped itself does not
 // take its own silence for the peer's.
 func (p *livePeer) watch() {
-	ticker := time.NewTicker(p.tick)
+	ticker := clock.NewTicker(p.tick)
 	defer ticker.Stop()
 	heard, quiet := p.heard.Load(), 0
 	for range ticker.C {
@@ -275,17 +301,21 @@ func (p *livePeer) receives() (ok bool) {
 
 // idle reports that nobody waits for the peer.
 func (p *livePeer) idle() bool {
-	return p.calls.Load() == 0 || p.conn.Load().GetState() == connectivity.Shutdown
+	calls := p.calls.Load()
+	return calls == 0 || calls == p.oneWay.Load() && p.sending.Load() == 0 && !p.unconfirmed.Load() ||
+		p.conn.Load().GetState() == connectivity.Shutdown
 }
 
-// probes returns how many calls it takes to reach the peer. A balanced ClientConn sends them to its peers in turn.
+// probes returns how many calls it takes to reach the peer. A balanced ClientConn sends them to its peers in turn, so the probes
+// that have just started for one of them serve all.
 func (p *livePeer) probes() (n int) {
 	if p.balanced == nil {
 		return 1
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.conns) == 0 {
+	now, last := time.Now().UnixNano(), p.probed.Load()
+	if len(p.conns) == 0 || last <= now && now-last < int64(p.tick/2) || !p.probed.CompareAndSwap(last, now) {
 		return 0
 	}
 	for range p.peers.Range {
@@ -339,6 +369,7 @@ func (p *livePeer) track(conn net.Conn) net.Conn {
 // hear notes that something has arrived on c.
 func (p *livePeer) hear(c *liveConn) {
 	p.heard.Add(1)
+	p.unconfirmed.Store(false)
 	if !p.silent.Load() {
 		return
 	}

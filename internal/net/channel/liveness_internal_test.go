@@ -126,6 +126,40 @@ func TestLiveness(t *testing.T) {
 	require.NotErrorIs(t, err, io.EOF)
 }
 
+// An open stream of raft messages causes no probes while it is unused. Once it sends, a silent peer is given up.
+func TestLivenessOfOneWayStream(t *testing.T) {
+	const tick = 10 * time.Millisecond
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	network := &muffled{Listener: l}
+	server := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, s grpc.ServerStream) error {
+		<-s.Context().Done()
+		return nil
+	}))
+	grpc_health_v1.RegisterHealthServer(server, health.NewServer())
+	go func() { _ = server.Serve(network) }()
+	defer server.Stop()
+	defer network.set(false)
+
+	watch := newLiveness(tick)
+	cc, err := grpc.NewClient(passthrough+l.Addr().String(),
+		append(watch.dialOptions(), ConnectParams(), grpc.WithTransportCredentials(insecure.NewCredentials()))...)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, cc.Close()) }()
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second) // gRPC's keepalive takes longer
+	defer cancel()
+	stream, err := cc.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true}, "/tikvpb.Tikv/BatchRaft")
+	require.NoError(t, err)
+	message, p := &grpc_health_v1.HealthCheckRequest{}, watch.peer(cc.Target())
+	require.NoError(t, stream.SendMsg(message))
+	require.Eventually(t, func() bool { return !p.watched.Load() }, 5*time.Second, tick)
+
+	network.set(true)
+	require.NoError(t, stream.SendMsg(message))
+	err = stream.RecvMsg(message)
+	require.Equal(t, codes.Unavailable, status.Code(err), "%v", err)
+}
+
 // slowLink is a network that delivers slowly, and holds little on the way.
 type slowLink struct{ net.Listener }
 

@@ -17,6 +17,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/health/grpc_health_v1"
+
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/overload"
 )
@@ -42,6 +45,8 @@ type ClientOptions struct {
 	// ClusterID, if not 0, must be the server's.
 	ClusterID uint64
 	Logger    *slog.Logger // nil: discard
+	// Fallback returns the gRPC connection that the caller uses while the client has none. It may be nil.
+	Fallback func() *grpc.ClientConn
 
 	onQuiet func()        // called when the server has been silent for a tick; must not block
 	tick    time.Duration // 0: defaultTick
@@ -71,8 +76,19 @@ func NewClient(addr string, o ClientOptions) *Client {
 	}
 	o.Logger, o.tick = cmp.Or(o.Logger, slog.New(slog.DiscardHandler)), cmp.Or(o.tick, defaultTick)
 	c := &Client{addr: addr, opts: o}
+	if o.Fallback != nil {
+		c.opts.onQuiet = func() { c.running.Go(c.probeFallback) }
+	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
+}
+
+// probeFallback lets the idle gRPC connection detect a silent server at the same time as the multiplexed one. Retries would
+// otherwise wait for the detection a second time.
+func (c *Client) probeFallback() {
+	ctx, cancel := context.WithTimeout(c.ctx, 2*silentTicks*c.opts.tick)
+	defer cancel()
+	_, _ = grpc_health_v1.NewHealthClient(c.opts.Fallback()).Check(ctx, new(grpc_health_v1.HealthCheckRequest)) // any outcome will do
 }
 
 // Close ends the connection. Calls in progress fail.

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/overload"
 )
 
@@ -103,7 +104,7 @@ func (c *clientConn) read() error {
 // watch pings the server and returns when it has fallen silent. It counts ticks and compares no times, so that a process that was
 // stopped itself does not blame the server.
 func (c *clientConn) watch(ctx context.Context, o *ClientOptions) error {
-	ticker := time.NewTicker(o.tick)
+	ticker := clock.NewTicker(o.tick)
 	defer ticker.Stop()
 	for ticks, quiet := 1, 0; ; ticks++ {
 		select {

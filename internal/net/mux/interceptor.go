@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/health/grpc_health_v1"
 )
 
 // requestBytesMax is the size from which a unary request uses gRPC, where it does not delay small ones.
@@ -21,7 +20,7 @@ type Interceptor struct {
 // NewInterceptor returns an interceptor for a gRPC connection to addr. The caller closes it.
 func NewInterceptor(addr string, o ClientOptions) *Interceptor {
 	i := new(Interceptor)
-	o.onQuiet = func() { i.client.running.Go(i.probeFallback) }
+	o.Fallback = i.fallback.Load
 	i.client = NewClient(addr, o)
 	return i
 }
@@ -33,14 +32,6 @@ func (i *Interceptor) DialOptions() []grpc.DialOption {
 
 // Close closes the multiplexed connection.
 func (i *Interceptor) Close() { i.client.Close() }
-
-// probeFallback lets the idle gRPC connection detect a silent server at the same time as the multiplexed one. Retries would
-// otherwise wait for the detection a second time.
-func (i *Interceptor) probeFallback() {
-	ctx, cancel := context.WithTimeout(i.client.ctx, 2*silentTicks*i.client.opts.tick)
-	defer cancel()
-	_, _ = grpc_health_v1.NewHealthClient(i.fallback.Load()).Check(ctx, new(grpc_health_v1.HealthCheckRequest)) // any outcome will do
-}
 
 // method returns the method for a call, unless the call needs gRPC.
 func (i *Interceptor) method(cc *grpc.ClientConn, name string, opts []grpc.CallOption) (m Method, ok bool) {

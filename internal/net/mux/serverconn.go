@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc/metadata"
+
+	"github.com/scree-db/scree/internal/clock"
 )
 
 // serverConn is the serving end of a connection.
@@ -43,7 +45,7 @@ func (c *serverConn) serve() {
 
 // watch returns when ctx is done, or when the client has missed two keepalive pings.
 func (c *serverConn) watch(ctx context.Context) {
-	ticker := time.NewTicker(keepaliveTicks * c.server.opts.tick)
+	ticker := clock.NewTicker(keepaliveTicks * c.server.opts.tick)
 	defer ticker.Stop()
 	for missed := 0; missed < 2; {
 		select {

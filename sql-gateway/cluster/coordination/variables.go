@@ -117,7 +117,7 @@ func (m *Member) watchFrom(revision int64) {
 	ctx, cancel := context.WithCancel(m.ctx)
 	defer cancel()
 	changes := m.etcd.Watch(ctx, variablePrefix, clientv3.WithPrefix(), clientv3.WithRev(revision+1))
-	poll := time.NewTicker(pollEvery)
+	poll := clock.NewTicker(pollEvery)
 	defer poll.Stop()
 	for {
 		select {

@@ -98,7 +98,7 @@ func newCatalog(store Store, opts Options) *Catalog {
 	c.leaseManager = newLeaseManager(store, c.log, opts.ID, c.schemaCache, c.loseReservations)
 	c.liveness = opts.Lease
 	c.repair, c.onRepair = rollbackRepair{store, c.log, opts.RecoveryEpoch}, c.ids.Reset
-	if c.notify = opts.Notify; c.notify == nil {
+	if c.notify, c.getsNotices = opts.Notify, opts.Notify != nil; c.notify == nil {
 		c.notify = func() {}
 	}
 	c.schemaChanger = &schemaChanger{

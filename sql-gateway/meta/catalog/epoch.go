@@ -29,6 +29,7 @@ func (lm *leaseManager) AwaitEpoch(ctx context.Context) (*liveness.Epoch, error)
 		if err != nil || lm.hasJoined(epoch) {
 			return epoch, err
 		}
+		lm.Wake()
 		if err := pause(ctx, membersPoll); err != nil {
 			return nil, err
 		}

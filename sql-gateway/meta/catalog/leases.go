@@ -27,6 +27,8 @@ type leaseManager struct {
 	repair   rollbackRepair
 	onRepair func()
 	notify   func() // Options.Notify
+	// getsNotices is set if other gateways have Wake called after their changes.
+	getsNotices bool
 
 	locks       *Locks
 	members     *membership   // nil if there are no other gateways

@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/sql-gateway/cluster/liveness"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
@@ -66,6 +67,8 @@ type lease struct {
 
 const (
 	membersTick = 200 * time.Millisecond
+	// idleTick takes the place of membersTick in a gateway that gets notices, while no other gateway changes a table.
+	idleTick    = time.Second
 	membersPoll = 20 * time.Millisecond
 	leaseTime   = recoveryepoch.SchemaLease
 	// pollMin is the first interval of a gateway that expects news: schema changes come in series, and each has several steps.
@@ -228,12 +231,17 @@ func (lm *leaseManager) Fence(h *LockHolder) kvclient.Fence {
 func (lm *leaseManager) keepLease(ctx context.Context) {
 	m := lm.members
 	for ctx.Err() == nil {
-		if err := lm.renewLease(ctx); err != nil && !errors.Is(err, errLoading) && ctx.Err() == nil {
+		err := lm.renewLease(ctx)
+		if err != nil && !errors.Is(err, errLoading) && ctx.Err() == nil {
 			lm.log.Warn("cannot renew the schema lease; retrying", "err", err)
+		}
+		pause := m.poll
+		if pause == membersTick && err == nil && lm.getsNotices && !m.isDraining() {
+			pause = idleTick
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(m.poll):
+		case <-time.After(clock.Coalesce(pause)):
 		case <-m.renew:
 		}
 		m.poll = nextPoll(m.poll, membersTick)
@@ -249,6 +257,12 @@ func (lm *leaseManager) keepLease(ctx context.Context) {
 	if err != nil {
 		lm.log.Debug("schema lease not released; it will expire", "err", err)
 	}
+}
+
+func (m *membership) isDraining() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.drains) > 0
 }
 
 // end lets nothing commit any more.

@@ -7,6 +7,7 @@ import (
 
 	driver "github.com/go-sql-driver/mysql"
 
+	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -68,7 +69,7 @@ func (m *Manager) Wake() {
 
 // Run runs channels until ctx is done.
 func (m *Manager) Run(ctx context.Context) {
-	tick := time.NewTicker(reconcileInterval)
+	tick := clock.NewTicker(reconcileInterval)
 	defer tick.Stop()
 	for {
 		select {
