@@ -34,6 +34,7 @@ type commitWorkload struct {
 	rate     float64                         // of each node's commits
 	demand   map[uint64]hotspot.RegionDemand // of a node for every region
 
+	changing           []uint64 // regions that have had an operator in the last second
 	transfers          int
 	regroup, underLock time.Duration // the longest ones
 }
@@ -83,6 +84,17 @@ func (w *commitWorkload) report(store uint64) {
 	w.affinities.Report(w.now, store, demand, w.loads)
 }
 
+// dueRegions returns the regions that the scheduler sees in this second: those that are changing, and a share of the others. As
+// with its patrol, a large cluster takes a minute for all of them.
+func (w *commitWorkload) dueRegions() []uint64 {
+	ids, seconds := w.changing, uint64(min(60, 1+len(w.actual)/1000))
+	for id := 1 + uint64(w.now.Unix())%seconds; id <= uint64(len(w.actual)); id += seconds {
+		ids = append(ids, id)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
 func (w *commitWorkload) run(d time.Duration) {
 	for range int(d / time.Second) {
 		for _, store := range slices.Sorted(maps.Keys(w.stores)) {
@@ -97,9 +109,11 @@ func (w *commitWorkload) run(d time.Duration) {
 			w.underLock = max(w.underLock, time.Since(began))
 		})
 		w.regroup = max(w.regroup, time.Since(began))
-		w.round()
-		for id, r := range w.actual {
-			if w.stores[r.Leader.StoreId].dead { // round has reported an election
+		w.now = w.now.Add(time.Second)
+		ids := w.dueRegions()
+		w.changing = w.heartbeats(ids)
+		for _, id := range ids {
+			if r := w.actual[id]; w.stores[r.Leader.StoreId].dead { // the heartbeat has reported an election
 				w.actual[id] = w.regions.Get(id)
 			} else if r.Leader.StoreId != w.regions.Get(id).Leader.StoreId {
 				w.transfers++

@@ -118,7 +118,13 @@ func (m *model) view() *cluster.View {
 func (m *model) round() {
 	m.Helper()
 	m.now = m.now.Add(time.Second)
-	ids := slices.Sorted(maps.Keys(m.actual))
+	m.heartbeats(slices.Sorted(maps.Keys(m.actual)))
+}
+
+// heartbeats sends a heartbeat for each of the regions in random order, and executes the resulting operators. It returns the
+// regions that have an operator or a pending peer.
+func (m *model) heartbeats(ids []uint64) (changing []uint64) {
+	m.Helper()
 	m.rng.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
 	v := m.view()
 	for _, id := range ids {
@@ -145,7 +151,11 @@ func (m *model) round() {
 		if order != nil && m.rng.IntN(4) > 0 { // a quarter of the operators are lost
 			m.execute(&r, order)
 		}
+		if order != nil || len(r.Pending) > 0 {
+			changing = append(changing, id)
+		}
 	}
+	return changing
 }
 
 func (m *model) elect(r *cluster.Region) {
