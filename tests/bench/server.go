@@ -97,7 +97,7 @@ func newScree(binary, dir string, more ...string) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &process{label: "Scree", mysql: mysqlPort + offset, binary: binary,
+	return &process{label: "Scree", mysql: mysqlPort + offset, binary: binary, env: []string{"TZ=" + serverZone},
 		args: append([]string{"playground", mysqlMode, "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, more...)}, nil
 }
 
