@@ -27,7 +27,7 @@ type topology string
 const (
 	playground topology = "playground" // one process with one store
 	production topology = "production" // a placement driver, three stores and a gateway
-	nodes      topology = "nodes"      // three processes with all roles
+	nodes      topology = "nodes"      // processes with all roles; three unless options.nodes is set
 )
 
 func (t *topology) String() string { return string(*t) }
@@ -58,6 +58,8 @@ type deployment struct {
 	dir      string
 	offset   int
 	topology topology
+	// newNode prepares the node with an index; only in the topology nodes.
+	newNode func(index int, name string) *process
 }
 
 // newDeployment prepares a cluster in a new directory under parent. storeArgs are passed to the processes that hold data.
@@ -93,16 +95,22 @@ func deploymentIn(o *options, t topology, dir string, storeArgs ...string) (*dep
 		// The clients' node does not found the cluster, so the leaders have to follow them.
 		host, first := o.oltp.peerHost(), offset+pdPort
 		join := fmt.Sprintf("--join=%[1]s:%[2]d,%[1]s:%[3]d,%[1]s:%[4]d", host, first, first+nodeStep, first+2*nodeStep)
-		for i, name := range []string{"node1", "node2", "Scree"} {
-			own, flags := offset+i*nodeStep, []string{noWait, mysqlMode, join, "--labels=host=" + name, "--advertise-host=" + host}
-			d.process = member("node", name, own, append(flags, storeArgs...)...)
-			d.mysql = mysqlPort + own
+		d.newNode = func(index int, name string) *process {
+			own, flags := offset+index*nodeStep, []string{noWait, mysqlMode, join, "--labels=host=" + name, "--advertise-host=" + host}
+			node := member("node", name, own, append(flags, storeArgs...)...)
+			node.mysql = mysqlPort + own
+			return node
+		}
+		d.gateways, d.process = []*process{d.newNode(0, "node1"), d.newNode(1, "node2")}, d.newNode(2, "Scree")
+		for d.stores() < o.nodes {
+			d.addNode()
+		}
+		for i := range d.stores() {
+			own := offset + i*nodeStep
 			if err := o.oltp.proxy(own+pdPort, own+pdPort+1, own+storePort, own+storeStatusPort, own+gatewayStatusPort); err != nil {
 				return nil, err
 			}
-			d.gateways = append(d.gateways, d.process)
 		}
-		d.gateways = d.gateways[:productionStores-1]
 		return d, nil
 	case production:
 		pd := "--pd=" + d.address(pdPort)
@@ -115,6 +123,13 @@ func deploymentIn(o *options, t topology, dir string, storeArgs ...string) (*dep
 	}
 	d.mysql = mysqlPort + offset
 	return d, nil
+}
+
+// addNode prepares another node. It does not start it.
+func (d *deployment) addNode() *process {
+	node := d.newNode(d.stores(), fmt.Sprint("node", d.stores()+1))
+	d.gateways = append(d.gateways, node)
+	return node
 }
 
 // addGateway adds a gateway to a production deployment that has not been started.
@@ -145,7 +160,7 @@ func (d *deployment) storeStatusAddresses() (addresses []string) {
 
 func (d *deployment) stores() int {
 	if d.topology == nodes {
-		return productionStores
+		return len(d.gateways) + 1
 	}
 	return max(1, len(d.backend)-1)
 }

@@ -4,7 +4,8 @@
 // the CH-benCHmark, with -scaleout the work of each process of a cluster, with -bulk large transactions, with -shapes
 // how the cost of statements grows with size and history, with -soak whether it stays the same for an hour, with -vector
 // nearest-neighbour search beside pgvector, with -beyond-memory transactions on more data than fits in memory, with
-// -optimizations what each optimization gains. `make bench` runs it;
+// -optimizations what each optimization gains, with -capacity what more nodes give, with -resize latencies while nodes are added and
+// removed. `make bench` runs it;
 // docs/reference/performance.md keeps the figures of a named machine.
 // MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
@@ -43,6 +44,8 @@ type options struct {
 	views                   viewOptions
 	vector                  vectorOptions
 	beyond                  beyondOptions
+	capacity                capacityOptions
+	nodes                   int // of the topology nodes, if more than three
 	bulkRows                int
 	topology                topology
 	portOffset, mariadbPort int
@@ -65,6 +68,7 @@ func main() {
 	o.soak.register(flag.CommandLine)
 	o.vector.register(flag.CommandLine)
 	o.beyond.register(flag.CommandLine)
+	o.capacity.register(flag.CommandLine)
 	o.topology = playground
 	flag.Var(&o.topology, "topology",
 		"for -analytics, -oltp, -bulk, -changing, -ch, -vector and -shapes: playground, "+
@@ -121,6 +125,10 @@ func run(ctx context.Context, o *options) error {
 		return measureAnalytics(ctx, o, os.Stdout, dir)
 	case o.analytics.scaleOut != "":
 		return measureScaleOut(ctx, o, os.Stdout, dir)
+	case len(o.capacity.sizes) > 0:
+		return measureCapacity(ctx, o, os.Stdout, dir)
+	case o.capacity.resize:
+		return measureResize(ctx, o, os.Stdout, dir)
 	case o.changing.enabled:
 		return measureChanging(ctx, o, os.Stdout, dir)
 	case o.views.sizes != "":

@@ -102,6 +102,7 @@ func (d *deployment) work() (all workShares, err error) {
 // layoutWork holds the cheapest run of each query on one deployment.
 type layoutWork struct {
 	stores                  int                   // 0 is a playground
+	nodes                   bool                  // they are in nodes, and queries run only with tidb_allow_mpp on
 	allowed, withoutShuffle map[string]workShares // with tidb_allow_mpp on and off
 }
 
@@ -146,6 +147,8 @@ func (r *scaleOutRun) measure(ctx context.Context, l *layoutWork, dir string) (e
 	layout := production
 	if r.o.analytics.stores = l.stores; l.stores == 0 {
 		layout = playground
+	} else if l.nodes {
+		layout, r.o.nodes = nodes, l.stores
 	}
 	s, err := deploy(ctx, &r.o, layout, dir, r.set.Database)
 	if err != nil {
@@ -168,7 +171,7 @@ func (r *scaleOutRun) measure(ctx context.Context, l *layoutWork, dir string) (e
 	}
 	l.allowed, l.withoutShuffle = map[string]workShares{}, map[string]workShares{}
 	modes := []map[string]workShares{l.allowed, l.withoutShuffle}
-	if l.stores < 2 { // there are no exchanges
+	if l.stores < 2 || l.nodes { // one store has no exchanges
 		l.withoutShuffle, modes = l.allowed, modes[:1]
 	}
 	for range r.o.runs {
@@ -219,7 +222,7 @@ func (r *scaleOutRun) runQuery(ctx context.Context, s *deployedEngine, q tpch.Qu
 // placement driver.
 func (d *deployment) awaitBalance(ctx context.Context) error {
 	const quiet, most = 20 * time.Second, 4 * time.Minute
-	if len(d.backend) <= 2 {
+	if d.stores() < 2 {
 		return nil
 	}
 	var last []byte
