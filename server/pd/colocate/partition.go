@@ -1,6 +1,7 @@
 package colocate
 
 import (
+	"math"
 	"slices"
 
 	"github.com/scree-db/scree/internal/invariants"
@@ -36,6 +37,8 @@ const (
 	groupCohesion, groupRate = 0.25, 0.5
 	// hysteresis is the factor by which other thresholds give way to the previous decision.
 	hysteresis = 1.3
+	// significance is the number of standard errors by which the samples must pass a threshold that changes a settled group.
+	significance = 3
 )
 
 // couplings are the thresholds of successive merges. Strong links go first, before weak ones have used up the bounds.
@@ -121,17 +124,21 @@ func leeway(decidedBefore bool) float64 {
 	return 1
 }
 
+// discount returns the lower confidence bound of a number of samples, as a fraction of it. It matters in a large cluster, which has
+// few samples for each region.
+func discount(samples float64) float64 { return max(0, 1-significance/math.Sqrt(samples)) }
+
 // releaseStrays frees the regions that are now written with others than their previous cluster. No clusters have merged yet.
 func (p partitioner) releaseStrays() {
 	for _, a := range p.clusters {
 		isFellow := func(v int32) bool { return p.of[v] != a && p.of[v].origin.cluster == a.origin.cluster }
-		shared := 0.0
+		shared, samples := 0.0, 0
 		for _, i := range a.edges {
-			if slices.ContainsFunc(p.edges[i].vertices, isFellow) {
+			if samples += p.edges[i].samples; slices.ContainsFunc(p.edges[i].vertices, isFellow) {
 				shared += p.edges[i].rate
 			}
 		}
-		if shared < keptMembership*a.touching {
+		if shared < keptMembership*a.touching*discount(keptMembership*float64(samples)) {
 			a.origin.cluster = 0
 		}
 	}
@@ -167,6 +174,7 @@ func (p partitioner) mayMerge(a *cluster, l link, coupling float64) bool {
 	bound := min(grainLoad*p.fair+distributedCost*l.rate, loadMax*p.fair)
 	if min(a.origin.age, l.to.origin.age) > windowReports {
 		bound, coupling = bound/hysteresis, 2*coupling
+		l.rate *= discount(float64(l.samples))
 	}
 	return l.samples >= samplesMin && l.rate >= coupling*a.touching &&
 		(a.load+l.to.load <= bound || l.rate >= inseparable*max(a.touching, l.to.touching))

@@ -206,6 +206,17 @@ func TestTenantsAreColocated(t *testing.T) {
 	}
 }
 
+// With as few samples for each region as a large cluster has, their noise moves hardly anything.
+func TestColocationWithFewSamples(t *testing.T) {
+	w := newCommitWorkload(newModel(t, *first), 4, 139, 187, 274)
+	w.crossing, w.rate = 0.1, 15
+	w.run(10 * time.Minute)
+	assert.Greater(t, w.outcome().onePhase, 0.8)
+	w.added, w.transfers = 0, 0
+	w.run(20 * time.Minute)
+	assert.Less(t, w.added+w.transfers, 5)
+}
+
 func newUnstructuredWorkload(m *model, stores int) *commitWorkload {
 	w := newCommitWorkload(m, stores, 8, 8, 8)
 	w.random = true
