@@ -152,6 +152,10 @@ func TestTrafficIsBounded(t *testing.T) {
 	require.Equal(t, packetsOfEach(small), packetsOfEach(large))
 	require.Equal(t, 1, small.detectors[0].Pace(2))
 	require.Equal(t, 20, large.detectors[0].Pace(2))
+	large.latency[1] = time.Second
+	stalled := large.run(1)
+	clear(large.latency)
+	require.Empty(t, append(stalled, large.run(10)...), "one late probe must not stand for the following rounds")
 	large.latency[1] = 100 * time.Millisecond
 	require.Equal(t, []uint64{1}, large.run(8))
 }
