@@ -68,25 +68,30 @@ func (m *muffled) hold() {
 	}
 }
 
-// A call takes as long as it likes while its peer is alive. When nothing arrives any more, it fails, as do new ones, until the
-// peer can be heard again.
-func TestLiveness(t *testing.T) {
-	const tick = 10 * time.Millisecond
+// serveMuffled runs a server until the test ends, and returns its network and a connection to it.
+func serveMuffled(t *testing.T, server *grpc.Server, tick time.Duration) (*muffled, *liveness, *grpc.ClientConn) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	network := &muffled{Listener: l}
-	server := grpc.NewServer()
-	checks := health.NewServer() // its Watch is a call without end
-	grpc_health_v1.RegisterHealthServer(server, checks)
 	go func() { _ = server.Serve(network) }()
-	defer server.Stop()
-	defer network.set(false)
+	t.Cleanup(func() { network.set(false); server.Stop() })
 
 	watch := newLiveness(tick)
 	cc, err := grpc.NewClient(passthrough+l.Addr().String(),
 		append(watch.dialOptions(), ConnectParams(), grpc.WithTransportCredentials(insecure.NewCredentials()))...)
 	require.NoError(t, err)
-	defer func() { require.NoError(t, cc.Close()) }()
+	t.Cleanup(func() { require.NoError(t, cc.Close()) })
+	return network, watch, cc
+}
+
+// A call takes as long as it likes while its peer is alive. When nothing arrives any more, it fails, as do new ones, until the
+// peer can be heard again.
+func TestLiveness(t *testing.T) {
+	const tick = 10 * time.Millisecond
+	server := grpc.NewServer()
+	checks := health.NewServer() // its Watch is a call without end
+	grpc_health_v1.RegisterHealthServer(server, checks)
+	network, watch, cc := serveMuffled(t, server, tick)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	client, req := grpc_health_v1.NewHealthClient(cc), &grpc_health_v1.HealthCheckRequest{}
@@ -129,23 +134,12 @@ func TestLiveness(t *testing.T) {
 // An open stream of raft messages causes no probes while it is unused. Once it sends, a silent peer is given up.
 func TestLivenessOfOneWayStream(t *testing.T) {
 	const tick = 10 * time.Millisecond
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	network := &muffled{Listener: l}
 	server := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, s grpc.ServerStream) error {
 		<-s.Context().Done()
 		return nil
 	}))
 	grpc_health_v1.RegisterHealthServer(server, health.NewServer())
-	go func() { _ = server.Serve(network) }()
-	defer server.Stop()
-	defer network.set(false)
-
-	watch := newLiveness(tick)
-	cc, err := grpc.NewClient(passthrough+l.Addr().String(),
-		append(watch.dialOptions(), ConnectParams(), grpc.WithTransportCredentials(insecure.NewCredentials()))...)
-	require.NoError(t, err)
-	defer func() { require.NoError(t, cc.Close()) }()
+	network, watch, cc := serveMuffled(t, server, tick)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second) // gRPC's keepalive takes longer
 	defer cancel()
 	stream, err := cc.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true}, "/tikvpb.Tikv/BatchRaft")
