@@ -23,7 +23,7 @@ import (
 // A hibernating follower cannot detect the failure of its leader. Stores that share hibernating regions therefore exchange store
 // heartbeats, which are messages with region id 0. If a store is silent for an election timeout, all peers that depend on it wake.
 // A store with many others sends its heartbeats less often, and the timeout grows by as much as their interval; see
-// slowstore.Detector.Pace. That delays only idle regions, because a client that cannot reach a leader wakes the followers.
+// slowstore.Detector.Pace. That delays the failover of hibernating regions: a follower refuses a client's request without waking.
 //
 // Hibernation is safe because it only stops clocks: it can lengthen the time during which a follower refuses to vote, but never
 // shorten it. Stores older than 8.5.3 do not respond to the request, so their regions stay awake.
