@@ -56,6 +56,7 @@ type housekeeper struct {
 	sup      *supervisor
 	splitter *splitter
 	merger   *merger
+	flusher  *flusher
 	views    *checkpoints
 
 	surveying atomic.Bool // a survey job is queued or running; the worker clears it
@@ -70,7 +71,7 @@ func newHousekeeper(s *Store) *housekeeper {
 	now := s.clock.Now()
 	h := &housekeeper{
 		cfg: &s.cfg, clock: s.clock, log: s.log, data: s.data, raftLog: s.raftLog, sup: s.sup, splitter: s.splitter, merger: s.merger,
-		views: s.checkpoints, peers: s.regions.all, beaten: now, surveyed: now,
+		flusher: s.flusher, views: s.checkpoints, peers: s.regions.all, beaten: now, surveyed: now,
 	}
 	if s.rand != nil { // stores that start together shall not report together
 		h.beaten = now.Add(-time.Duration(s.rand.Int64N(int64(s.cfg.PlacementInterval))))
@@ -92,6 +93,7 @@ func (h *housekeeper) turn() {
 		h.raftLog.StartCompactions()
 	}
 	h.flushedAt = h.flushForLog(h.flushedAt)
+	h.flusher.tick()
 	h.merger.buryMerged(h.run%mergeFlushRuns == 0)
 	h.merger.resumeMerges(peers)
 	h.merger.releaseBarriers(peers)

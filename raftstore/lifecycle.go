@@ -482,11 +482,7 @@ func (l *applyLoop) startDestroy(a *applier, d *destruction) error {
 	}
 	p, m := a.p, d.mark
 	m.region = a.current
-	l.store.sup.enqueue(func() {
-		if err := l.store.data.Flush(); err != nil {
-			l.store.sup.fail(err)
-			return
-		}
+	l.store.flusher.whenDurable(func() {
 		if len(d.parts) > 0 {
 			l.store.finishSalvage(p, m, d.parts)
 			return

@@ -229,7 +229,11 @@ func (l *applyLoop) startSnapshot(a *applier, in *receivedSnapshot) error {
 	p, old := a.p, a.current
 	p.replacing.Store(true)
 	l.store.sup.enqueue(func() {
-		if err := l.store.disk.replaceData(in.region, old, in.receipt, in.at); err != nil {
+		err := l.store.flusher.beforeSnapshot(old != nil)
+		if err == nil {
+			err = l.store.disk.replaceData(in.region, old, in.receipt, in.at)
+		}
+		if err != nil {
 			l.store.sup.fail(err)
 			return
 		}

@@ -261,18 +261,13 @@ func (rs *regionStorage) finishApplying(id uint64, m mark) error {
 }
 
 // replaceData atomically and durably replaces a region's data, descriptor and applied index with a received snapshot. old is the
-// previous descriptor, or nil; its range is cleared too.
+// previous descriptor, or nil; its range is cleared too. Except during recovery, flusher.beforeSnapshot must come first.
 func (rs *regionStorage) replaceData(region, old *metapb.Region, receipt uint64, at applied) error {
 	rs.writes.ObserveReplaced()
 	defer rs.writes.ObserveReplaced() // for observers that register during the replacement
 	clear, gone := append(dataRanges(region), localRanges(region.Id)...), allRecords(region)
 	if old != nil {
 		clear, gone = append(clear, dataRanges(old)...), allRecords(region, old)
-	}
-	// Flush first, so that whatever freed the range, such as a neighbour's split, is durable before the new data is. Otherwise
-	// the neighbour could write to the range again after a crash. Ingest makes only the ingested ranges durable.
-	if err := rs.data.Flush(); err != nil {
-		return fmt.Errorf("replace the data of region %d: %w", region.Id, err)
 	}
 	err := rs.deleteObserved(gone, func() error {
 		return rs.data.Ingest(func(put func(cf storage.CF, key, value []byte) error) error {

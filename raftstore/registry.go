@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 
@@ -20,6 +21,9 @@ type registry struct {
 	ranges []*metapb.Region          // by start key
 	held   map[uint64]*metapb.Region // the same, by id
 	former map[uint64]*metapb.Region // what regions had before their present reservation: a snapshot is about to clear it
+
+	// reshapes counts the published changes of ranges other than by snapshots. Their data is committed, but may not be durable.
+	reshapes atomic.Uint64
 }
 
 func newRegistry() *registry {
@@ -109,6 +113,9 @@ func (r *registry) publish(list ...shaped) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, c := range list {
+		if held := r.held[c.p.regionID]; c.isGone || held.GetRegionEpoch().GetVersion() != c.region.GetRegionEpoch().GetVersion() {
+			r.reshapes.Add(1)
+		}
 		r.dropRange(c.p.regionID)
 		delete(r.former, c.p.regionID)
 		if c.isGone {

@@ -42,6 +42,7 @@ type Store struct {
 
 	sup       *supervisor     // goroutines, background jobs, shutdown
 	disk      *regionStorage  // persistent state of regions
+	flusher   *flusher        // flushes for moves of replicas
 	leaders   *leaderNotifier // calls of Observer.OnLeader
 	admission *admission      // write flow control
 	health    *health         // disk space and latency
@@ -99,6 +100,7 @@ func assemble(config Config, d Deps) *Store {
 	s.detector = slowstore.New(cfg.StoreID, uint64(d.Clock.Now().UnixNano()), cfg.Name)
 	s.prober = prober{cpuDelay: d.CPUDelay, evicts: d.EvictsSlow}
 	s.disk = &regionStorage{cfg: cfg, data: d.Data, raftLog: d.Log, observer: d.Observer, writes: d.Writes}
+	s.flusher = &flusher{data: d.Data, sup: s.sup, regions: s.regions}
 	s.leaders = &leaderNotifier{sup: s.sup, observer: d.Observer, box: newMailbox[leaderNotice]()}
 	s.admission = &admission{cfg: cfg, log: log}
 	s.health = &health{cfg: cfg, clock: d.Clock, log: log, data: d.Data, raftLog: d.Log}
