@@ -23,7 +23,7 @@ import (
 // A hibernating follower cannot detect the failure of its leader. Stores that share hibernating regions therefore exchange store
 // heartbeats, which are messages with region id 0. If a store is silent for an election timeout, all peers that depend on it wake.
 // A store with many others sends its heartbeats less often, and the timeout grows by as much as their interval; see
-// slowstore.Detector.Pace. That delays the failover of hibernating regions: a follower refuses a client's request without waking.
+// slowstore.Detector.Pace. Clients do not wait for that: one that cannot reach the leader asks the followers, which wakes them.
 //
 // Hibernation is safe because it only stops clocks: it can lengthen the time during which a follower refuses to vote, but never
 // shorten it. Stores older than 8.5.3 do not respond to the request, so their regions stay awake.
@@ -201,8 +201,8 @@ func (l *writeLoop) tickRemoteStores() {
 		case l.store.health.unfit():
 			l.wakeDependents(c)
 		case l.now.Sub(c.heard) > timeout:
-			for _, p := range l.wakeDependents(c) {
-				p.catchUpTicks()
+			for _, p := range l.dependents(c) {
+				l.suspectLeader(p)
 			}
 		case l.storeTicks%interval == 0:
 			l.sendStoreHeartbeat(c)
@@ -210,27 +210,32 @@ func (l *writeLoop) tickRemoteStores() {
 	}
 }
 
-// wakeDependents wakes the hibernating peers that depend on a store, and returns them sorted by region id.
-func (l *writeLoop) wakeDependents(c *remoteStore) (woken []*peer) {
+// dependents returns the hibernating peers that depend on a store, sorted by region id.
+func (l *writeLoop) dependents(c *remoteStore) (peers []*peer) {
 	for _, p := range l.peers {
 		if slices.Contains(p.dependsOn, c) {
-			woken = append(woken, p)
+			peers = append(peers, p)
 		}
 	}
-	slices.SortFunc(woken, func(a, b *peer) int { return cmp.Compare(a.regionID, b.regionID) })
-	for _, p := range woken {
-		l.touch(p)
-	}
-	return woken
+	slices.SortFunc(peers, func(a, b *peer) int { return cmp.Compare(a.regionID, b.regionID) })
+	return peers
 }
 
-// catchUpTicks gives a follower the ticks that it missed, up to one election timeout, so that hibernation does not delay the
-// election after a leader failure.
-func (p *peer) catchUpTicks() {
-	if p.isLeader {
-		return
+func (l *writeLoop) wakeDependents(c *remoteStore) {
+	for _, p := range l.dependents(c) {
+		l.touch(p)
 	}
-	for range min(p.store.cfg.ElectionTicks, int(p.loop.now.Sub(p.sleptAt)/p.store.cfg.TickInterval)) {
+}
+
+// suspectLeader wakes a peer. A hibernating follower gets the ticks that it has missed since it last heard from its leader's store,
+// up to one election timeout, so that hibernation does not delay the election after a leader failure.
+func (l *writeLoop) suspectLeader(p *peer) {
+	missed := 0
+	if !p.isLeader && len(p.dependsOn) > 0 {
+		missed = int(min(l.now.Sub(p.sleptAt), l.now.Sub(p.dependsOn[0].heard)) / l.store.cfg.TickInterval)
+	}
+	l.touch(p)
+	for range min(missed, l.store.cfg.ElectionTicks) {
 		p.rn.Tick()
 	}
 }

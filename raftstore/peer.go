@@ -357,6 +357,9 @@ func (p *peer) checkLeader(r *role, at storage.Region, stale bool) error {
 	case !r.isLeader && stale:
 		return errDataIsNotReady(p.regionID, p.id, p.safeTS())
 	case !r.isLeader:
+		if p.hibernates.Load() { // the client may have come because the leader does not respond
+			p.loop.post(func(l *writeLoop) { l.suspectLeader(p) })
+		}
 		return errNotLeader(p.regionID, r.leader)
 	case at.Term != 0 && at.Term != r.term:
 		return errStaleCommand()

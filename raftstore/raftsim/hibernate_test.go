@@ -79,6 +79,34 @@ func TestHibernationAmongManyStores(t *testing.T) {
 	})
 }
 
+// Clients that find the leader dead ask the followers. Those then do not wait for the long timeout of its store's heartbeats.
+func TestRequestWakesFollowers(t *testing.T) {
+	const stores = 33
+	cfg := raftstore.Config{TickInterval: 100 * time.Millisecond, HousekeepInterval: time.Second, HibernateAfter: time.Second}
+	simulateOn(t, 1, stores, cfg, func(c *raftsim.Cluster, w *raftsim.World) error {
+		if err := errors.Join(pass(w, 10*time.Second), allHibernate(c, w)); err != nil {
+			return err
+		}
+		ask := func(m *raftsim.Machine) {
+			_, err := m.Raft.Snapshot(context.Background(), storage.Region{ID: 1}, storage.ReadOptions{})
+			assert.Error(t, err)
+		}
+		leader := leaderOf(c)
+		ask(c.Machines()[leader.ID%stores])
+		if err := errors.Join(pass(w, time.Second), allHibernate(c, w)); err != nil {
+			return err
+		}
+		assert.Same(t, leader, leaderOf(c), "a request to a follower has replaced a healthy leader")
+		leader.CrashFor(time.Minute)
+		for _, m := range c.Machines() {
+			if m != leader {
+				ask(m)
+			}
+		}
+		return w.Run("another leader", 1400*time.Millisecond, func() bool { return leaderOf(c) != nil })
+	})
+}
+
 func hibernates(m *raftsim.Machine) bool {
 	r, there := m.Raft.Region(1)
 	return !there || r.Hibernates
