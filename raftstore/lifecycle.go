@@ -225,10 +225,15 @@ func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 	}
 	p.note(msg.FromPeer)
 	p.noteAcknowledgement(msg.FromPeer, &m)
-	if m.Type != raftpb.MsgReadIndex {
+	switch m.Type {
+	case raftpb.MsgTimeoutNow:
+		p.acceptOffer(m, l.now)
+	case raftpb.MsgReadIndex:
+		if err := p.stepReadIndex(m); err != nil {
+			l.store.log.Warn("message dropped", "region", p.regionID, "from", msg.FromPeer, "err", err)
+		}
+	default:
 		p.step(m)
-	} else if err := p.stepReadIndex(m); err != nil {
-		l.store.log.Warn("message dropped", "region", p.regionID, "from", msg.FromPeer, "err", err)
 	}
 	l.touch(p)
 }

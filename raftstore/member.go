@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
 
 	"github.com/scree-db/scree/storage"
@@ -145,6 +146,34 @@ func (p *peer) offer(to uint64) {
 	p.loop.announceParts()
 	p.rn.TransferLeader(to)
 	p.offered = true
+}
+
+// heldOffer is an offer of leadership that raft has ignored.
+type heldOffer struct {
+	message  raftpb.Message
+	received time.Time
+	applied  uint64 // raft's applied index at the last attempt
+}
+
+// acceptOffer starts an election. Raft ignores the offer while a membership change is committed but not applied here, as right after
+// a move of the replica, and the leader would refuse writes for an election timeout. The peer therefore holds it for retryOffer.
+func (p *peer) acceptOffer(m raftpb.Message, received time.Time) {
+	p.step(m)
+	p.heldOffer = nil
+	if st := p.raftState(); st.RaftState == raft.StateFollower && st.Term == m.Term && st.Applied < st.Commit {
+		p.heldOffer = &heldOffer{m, received, st.Applied}
+	}
+}
+
+// retryOffer repeats a held offer once more entries are applied, but not when the leader is about to give the transfer up.
+func (p *peer) retryOffer() {
+	switch o := p.heldOffer; {
+	case o == nil:
+	case p.loop.now.Sub(o.received) > p.store.cfg.electionTime()/2:
+		p.heldOffer = nil
+	case p.raftState().Applied > o.applied:
+		p.acceptOffer(o.message, o.received)
+	}
 }
 
 // tickOffer finds out that an offer came to nothing: raft gives up after an election's time.

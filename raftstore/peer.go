@@ -167,6 +167,7 @@ type core struct {
 	evictingSince   time.Time // follower: start of the last attempt to evict a slow leader; see evictslow.go
 	lastResortUntil time.Time // leader: until then it makes no offer for being slow
 
+	heldOffer    *heldOffer // follower: see acceptOffer
 	pace         pace
 	replications []*replication
 	hibernation

@@ -243,6 +243,7 @@ func (l *writeLoop) round() error {
 		if p.stopped || p.rn == nil {
 			continue
 		}
+		p.retryOffer()
 		if p.rn.HasReady() {
 			if err := l.handleReady(p, p.rn.Ready()); err != nil {
 				return err

@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/eraftpb"
+	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/stretchr/testify/require"
 
@@ -121,4 +123,25 @@ func transferTo(c *raftsim.Cluster, w *raftsim.World, spoil func(*raftsim.Machin
 		return err
 	}
 	return <-written
+}
+
+// A transfer right after a membership change succeeds at once, although the successor may not have applied that change yet.
+func TestTransferAfterMembershipChange(t *testing.T) {
+	for seed := range repetitions(40) {
+		simulate(t, seed, func(c *raftsim.Cluster, w *raftsim.World) error {
+			leader, r := c.Leader(1)
+			followers := slices.DeleteFunc(slices.Clone(r.Region.Peers), func(p *metapb.Peer) bool { return p.Id == r.PeerID })
+			leader.Raft.Operator(&pdpb.RegionHeartbeatResponse{
+				RegionId: 1, ChangePeer: &pdpb.ChangePeer{Peer: followers[0], ChangeType: eraftpb.ConfChangeType_RemoveNode},
+			})
+			successor := c.Machines()[followers[1].StoreId-1]
+			err := w.Run("the removal", time.Second, func() bool {
+				now, _ := leader.Raft.Region(1)
+				return len(now.Region.Peers) < replicas
+			})
+			successor.Stall(50 * time.Millisecond) // it receives the commit index together with the offer
+			leader.Raft.Operator(&pdpb.RegionHeartbeatResponse{RegionId: 1, TransferLeader: &pdpb.TransferLeader{Peer: followers[1]}})
+			return errors.Join(err, w.Run("the transfer", 300*time.Millisecond, func() bool { return leaderOf(c) == successor }))
+		})
+	}
 }
