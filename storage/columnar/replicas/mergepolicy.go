@@ -127,15 +127,15 @@ func (p *mergePolicy) isQuiet(g *columnar.SegmentInfo) bool {
 }
 
 // joins reports whether a segment of a key space and the next segment should become one. They must be in one part, or the job would
-// change nothing and stay due. An index ends where the next one begins, and both may have the same columns.
+// change nothing and stay due. The other segment may belong to the next index, or to a replica that is being removed.
 func (p *mergePolicy) joins(space KeySpace, a, b *columnar.SegmentInfo) bool {
 	small := a.Rows+b.Rows <= p.m.store.SegmentRows()/2 && a.Bytes+b.Bytes <= joinedBytesMax || a.Rows == 0 || b.Rows == 0
 	if !small || !p.optional || !b.Attached || !bytes.Equal(a.End, b.Start) || a.DeltaLocks+b.DeltaLocks > 0 ||
 		len(a.Columns) != len(b.Columns) || len(missing(a.Columns, b.Columns)) > 0 {
 		return false
 	}
-	next, _ := SpaceAt(b.Start)
-	return next == space && len(p.m.opts.Regions(mvcc.EncodeKey(a.Start), mvcc.EncodeKey(b.End))) == 1
+	part, ok := p.partAt(a, space)
+	return ok && bytes.Compare(part.start, a.Start) <= 0 && bytes.Compare(b.End, part.end) <= 0
 }
 
 // partAt returns the part in which a segment starts. ok is false if the region is not on this store.

@@ -5,9 +5,11 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/mvcc"
 )
 
 func TestMergeRules(t *testing.T) {
@@ -77,8 +79,9 @@ func TestMergeRules(t *testing.T) {
 	}
 }
 
-func TestSegmentsOfTwoIndexesAreNotJoined(t *testing.T) {
-	oneRegion := Options{Regions: func(_, _ []byte) []Region { return make([]Region, 1) }}
+func TestSegmentsOfTwoPartsAreNotJoined(t *testing.T) {
+	region := new(metapb.Region)
+	oneRegion := Options{Regions: func(_, _ []byte) []Region { return []Region{{Region: region}} }}
 	p := mergePolicy{m: &Manager{store: new(columnar.Store), opts: oneRegion}, optional: true}
 	segment := func(start, end []byte) *columnar.SegmentInfo {
 		return &columnar.SegmentInfo{Start: start, End: end, Attached: true}
@@ -89,4 +92,6 @@ func TestSegmentsOfTwoIndexesAreNotJoined(t *testing.T) {
 	require.Equal(t, first.End, second.Start)
 	require.True(t, p.joins(space, segment(first.Start, middle), segment(middle, first.End)))
 	require.False(t, p.joins(space, segment(first.Start, first.End), segment(second.Start, second.End)))
+	region.EndKey = mvcc.EncodeKey(middle) // the replica after it is being removed
+	require.False(t, p.joins(space, segment(first.Start, middle), segment(middle, first.End)))
 }
