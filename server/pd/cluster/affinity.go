@@ -55,6 +55,8 @@ const (
 
 	// A node is dominant in the cluster after dominantReports reports in a row with at least dominantQueries requests a second.
 	dominantReports, dominantQueries = 3, 100
+	// servingQueries is a rate of requests that background work does not reach.
+	servingQueries = 20
 )
 
 // NewAffinities returns an empty set.
@@ -98,6 +100,25 @@ func (a *Affinities) Dominant(now time.Time) (store uint64, member string) {
 		}
 	}
 	return 0, ""
+}
+
+// IsServing reports whether a node or a hot region gets more requests than in an idle cluster. a and loads may be nil.
+func (a *Affinities) IsServing(now time.Time, loads *Loads) bool {
+	if a != nil {
+		for _, n := range a.nodes {
+			if n.queries >= servingQueries && now.Sub(n.at) < DisconnectAfter {
+				return true
+			}
+		}
+	}
+	if loads != nil {
+		for _, b := range loads.byRegion {
+			if b.Reports > 0 && b.Total().Queries >= servingQueries {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Usage is the traffic to a region.

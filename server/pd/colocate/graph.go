@@ -62,6 +62,9 @@ func NewGraph(samples []hotspot.CommitSample) *Graph {
 	return g
 }
 
+// IsSparse reports whether the mean region has too few samples for links that stand out from noise.
+func (g *Graph) IsSparse() bool { return g.Samples < 2*samplesMin*len(g.Regions) }
+
 func (g *Graph) addVertices(vertexOf map[uint64]int32, regions []uint64) []int32 {
 	vertices := make([]int32, len(regions))
 	for i, id := range regions {

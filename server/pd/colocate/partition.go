@@ -77,7 +77,7 @@ func (g *Graph) Partition(stores int, previous Partition) Partition {
 	p.releaseStrays()
 	p.agglomerate(p.mayRejoin)
 	if len(previous.origins) == 0 { // the placement is all that remains of a predecessor's decisions
-		p.adoptPlaces(g)
+		previous = p.adoptPlaces(g)
 	}
 	for _, coupling := range couplings {
 		p.agglomerate(func(a *cluster, l link) bool { return p.mayMerge(a, l, coupling) })
@@ -149,8 +149,8 @@ func (p partitioner) mayRejoin(a *cluster, l link) bool {
 		(a.load+l.to.load <= keptLoadMax*p.fair || hysteresis*l.rate >= inseparable*max(a.touching, l.to.touching))
 }
 
-// adoptPlaces merges regions that are together already. No clusters have merged yet.
-func (p partitioner) adoptPlaces(g *Graph) {
+// adoptPlaces merges regions that are together already, and returns a partition in which they are settled. No clusters have merged yet.
+func (p partitioner) adoptPlaces(g *Graph) Partition {
 	for _, a := range p.clusters {
 		place, inPlace := g.Regions[a.vertices[0]].Place, 0.0
 		for _, i := range a.edges {
@@ -164,9 +164,18 @@ func (p partitioner) adoptPlaces(g *Graph) {
 	}
 	for _, coupling := range couplings {
 		p.agglomerate(func(a *cluster, l link) bool {
+			l.samples *= samplesMin // the common place is evidence enough
 			return a.place != 0 && a.place == l.to.place && p.mayMerge(a, l, coupling)
 		})
 	}
+	adopted := Partition{origins: make(map[uint64]origin)}
+	for v, a := range p.of {
+		if len(a.vertices) > 1 {
+			a.origin.age = windowReports + 1
+			adopted.origins[g.Regions[v].ID] = a.origin
+		}
+	}
+	return adopted
 }
 
 // mayMerge is stricter for groups that are older than the window, or else noise would sooner or later pass any near threshold.

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// windowReports is the number of reports that are kept for each node: two minutes of them.
-	windowReports = 12
+	// WindowLength is the time that the windowReports reports that are kept for each node cover.
+	WindowLength, windowReports = 2 * time.Minute, 12
 	// A node with fewer than activeRate commits a second is idle. Its reports stay for idleTTL, so that groups outlast a pause.
 	activeRate = 1.5
 	idleTTL    = 10 * time.Minute

@@ -31,7 +31,7 @@ func (p planner) followWorkload(r *cluster.Region, store uint64) *operator {
 	case from == store:
 	case peer != nil && p.mayTransfer(from, store):
 		return deferrableTransfer(affinityDesc, peer)
-	case peer == nil && p.isHealthy(r) && p.mayCopy(r, store, copiesMax/2):
+	case peer == nil && p.isHealthy(r) && p.mayMove(r, store):
 		return p.moveReplica(affinityDesc, from, store)
 	}
 	return nil

@@ -68,7 +68,7 @@ func (p planner) balanceReplica(r *cluster.Region, keepLeader bool) *operator {
 		switch {
 		case from == 0:
 			continue
-		case !p.mayCopy(r, id, copiesMax/2):
+		case !p.mayMove(r, id):
 			isBusy = true
 			continue
 		}

@@ -17,6 +17,7 @@ import (
 // first, and the other balancers leave grouped regions alone.
 //
 // Groups are only in memory. A new leader of the placement drivers forms them again, and takes their places for their targets.
+// Until it has enough samples to recognize them, it moves nothing for balance.
 
 const (
 	colocateDesc = "colocate-region"
@@ -42,6 +43,7 @@ type colocation struct {
 type target struct {
 	stores []uint64
 	leader uint64
+	waits  bool // until other groups have moved
 }
 
 type sibling struct {
@@ -92,13 +94,20 @@ func (s *Scheduler) Regroup(locked func(func(*cluster.View))) {
 	var usage map[uint64]cluster.Usage
 	locked(func(v *cluster.View) {
 		p := planner{v, s}
+		if due = !c.forming || !graph.IsSparse() || v.Now.Sub(p.since) > colocate.WindowLength; !due {
+			c.due = v.Now.Add(regroupInterval)
+			return
+		}
 		usage, stores = v.Affinities.Usage(v.Now, v.Loads), len(p.stats().order)
 		p.describe(graph.Regions, usage)
 	})
+	if !due {
+		return
+	}
 	c.partition = graph.Partition(stores, c.partition)
 	locked(func(v *cluster.View) {
-		c.targets, c.forming = planner{v, s}.placeGroups(c.partition.Groups, usage), false
-		c.due = v.Now.Add(regroupInterval * time.Duration(1+graph.Samples/regroupSamples))
+		interval := regroupInterval * time.Duration(1+graph.Samples/regroupSamples)
+		c.targets, c.forming, c.due = planner{v, s}.placeGroups(c.partition.Groups, usage, interval), false, v.Now.Add(interval)
 		for id, part := range c.siblings {
 			if v.Now.After(part.expires) {
 				delete(c.siblings, id)
@@ -157,7 +166,9 @@ func (p planner) isPinned(r *cluster.Region) bool {
 // joinGroup returns the next step that brings a region to the target of its group, or nil if there is none to take now. The
 // leader moves as early as it can, so that it moves only once.
 func (p planner) joinGroup(r *cluster.Region, t *target) *operator {
-	delete(p.scatters, r.Meta.Id)
+	if delete(p.scatters, r.Meta.Id); t.waits {
+		return nil
+	}
 	if from := r.Leader.StoreId; from != t.leader && p.canLead(r, t.leader) {
 		if !p.mayTransfer(from, t.leader) {
 			return nil
@@ -168,7 +179,7 @@ func (p planner) joinGroup(r *cluster.Region, t *target) *operator {
 		return nil
 	}
 	for _, to := range append([]uint64{t.leader}, t.stores...) {
-		if s := p.Stores[to]; s == nil || !p.canReceive(to, s, r) || !p.mayCopy(r, to, copiesMax/2) {
+		if s := p.Stores[to]; s == nil || !p.canReceive(to, s, r) || !p.mayMove(r, to) {
 			continue
 		}
 		for _, from := range append(storeIDs(r, r.Leader.StoreId), r.Leader.StoreId) {

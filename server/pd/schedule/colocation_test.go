@@ -72,6 +72,7 @@ func (w *commitWorkload) commit() (regions []uint64) {
 
 func (w *commitWorkload) report(store uint64) {
 	sample, demand := hotspot.CommitSample{Rate: w.rate}, new(hotspot.Demand)
+	demand.Regions = []hotspot.RegionDemand{{Queries: float32(w.rate)}} // of no region; it makes the scheduler pace its moves
 	for range min(hotspot.SampledCommitsMax, int(10*w.rate)) {
 		sample.Regions = append(sample.Regions, w.commit())
 	}
@@ -305,6 +306,40 @@ func TestGroupsSpreadOverNewStores(t *testing.T) {
 	})
 }
 
+// While clients are served, a store receives about one replica a second, unless lost replicas have to be replaced.
+func TestMovesArePaced(t *testing.T) {
+	const seconds = 40
+	for name, c := range map[string]struct {
+		change func(w *commitWorkload)
+		paced  bool
+	}{
+		"a store joins":      {func(w *commitWorkload) { w.join(5, 1000*gibibyte) }, true},
+		"a store is removed": {func(w *commitWorkload) { w.stores[4].meta.State = metapb.StoreState_Offline }, true},
+		"an idle cluster": {func(w *commitWorkload) {
+			w.rate = 0
+			w.run(2 * time.Minute)
+			w.stores[4].meta.State = metapb.StoreState_Offline
+		}, false},
+		"a dead store is removed": {func(w *commitWorkload) {
+			w.stores[4].dead, w.stores[4].meta.State = true, metapb.StoreState_Offline
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newCommitWorkload(newModel(t, 1), 4, 300, 300, 300)
+			w.run(5 * time.Minute)
+			c.change(w)
+			w.added = 0
+			w.run(seconds * time.Second)
+			if receivers := 3; c.paced {
+				assert.Positive(t, w.added)
+				assert.LessOrEqual(t, w.added, receivers*(seconds+1))
+			} else {
+				assert.Greater(t, w.added, receivers*(seconds+1))
+			}
+		})
+	}
+}
+
 // Three tables get one policy, which has a replica in each zone and the leader in the first.
 func TestGroupsObeyPlacementRules(t *testing.T) {
 	eachOtherSeed(t, func(m *model) {
@@ -347,7 +382,9 @@ func TestColocationAtScale(t *testing.T) {
 	assert.Greater(t, o.onePhase, 0.75)
 	assert.Less(t, max(o.leaderShare, o.replicaShare), 1.4)
 	w.replaceDriver()
-	w.run(3 * time.Minute)
-	w.outcome()
-	assert.Less(t, w.transfers, n/4)
+	for range 3 {
+		w.run(3 * time.Minute)
+		assert.Greater(t, w.outcome().onePhase, 0.95*o.onePhase)
+	}
+	assert.Less(t, w.added+w.transfers, n/20)
 }

@@ -3,6 +3,7 @@ package schedule
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/server/pd/cluster"
@@ -14,13 +15,8 @@ import (
 //
 // The balance of leaders does not depend on that of followers, and each change lowers a sum of squares, so balancing terminates.
 
-const (
-	// groupTolerance is the tolerated gap between the loads of two stores, as a fraction of their mean.
-	groupTolerance = 0.15
-	// arrivalsMax is the number of groups on their way to a store at which no other group leaves its place for it. A group commits
-	// in two phases while it moves.
-	arrivalsMax = 8
-)
+// groupTolerance is the tolerated gap between the loads of two stores, as a fraction of their mean.
+const groupTolerance = 0.15
 
 // placedGroup is a group during placeGroups.
 type placedGroup struct {
@@ -38,7 +34,7 @@ type groupStore struct {
 	id          uint64
 	led, copies float64 // the load of the groups that it leads, and of all of which it has a replica
 	held        storeWeight
-	arrivals    int
+	arrivals    int // replicas that the groups which do not wait have yet to bring
 	mayLead     bool
 }
 
@@ -50,8 +46,8 @@ type groupPlacer struct {
 	led, copies float64       // the sums over all stores
 }
 
-// placeGroups returns the target of each region in groups.
-func (p planner) placeGroups(groups []colocate.Group, usage map[uint64]cluster.Usage) map[uint64]*target {
+// placeGroups returns the target of each region in groups. interval is the time until the next call.
+func (p planner) placeGroups(groups []colocate.Group, usage map[uint64]cluster.Usage, interval time.Duration) map[uint64]*target {
 	b := &groupPlacer{planner: p, stats: p.stats(), byID: make(map[uint64]*groupStore)}
 	for _, id := range slices.Sorted(slices.Values(b.stats.order)) {
 		if s := p.Stores[id]; s != nil && p.Connected(s) && s.Accepts() {
@@ -81,6 +77,8 @@ func (p planner) placeGroups(groups []colocate.Group, usage map[uint64]cluster.U
 			targets[r.Meta.Id] = g.target
 		}
 	}
+	patrol := time.Duration(min(p.Regions.Len()/patrolMin, patrolRounds)) * time.Second // until it has seen all regions
+	b.queueMoves(placed, int((interval+2*patrol)/moveInterval))
 	return targets
 }
 
@@ -132,7 +130,7 @@ func (b *groupPlacer) candidateTargets(g *placedGroup) (list []candidateTarget) 
 		slices.Sort(stores)
 		at := slices.IndexFunc(list, func(c candidateTarget) bool { return c.leader == leader && slices.Equal(c.stores, stores) })
 		if at < 0 {
-			c := candidateTarget{target: target{stores, leader}, defects: b.defects(g, stores), cost: b.cost(b.stats, g.spec, stores)}
+			c := candidateTarget{target: target{stores: stores, leader: leader}, defects: b.defects(g, stores), cost: b.cost(b.stats, g.spec, stores)}
 			at, list = len(list), append(list, c)
 		}
 		return &list[at]
@@ -178,8 +176,33 @@ func (b *groupPlacer) count(g *placedGroup) {
 func (b *groupPlacer) addReplica(g *placedGroup, id uint64, n int) {
 	s, load := b.store(id), float64(n)*g.load
 	s.held.Weight, s.copies, b.copies = s.held.Add(g.weight, int64(n)), s.copies+load, b.copies+load
-	if slices.ContainsFunc(g.regions, func(r *cluster.Region) bool { return !r.IsOn(id) }) {
-		s.arrivals += n
+}
+
+// queueMoves lets only as many groups move as the stores can receive soon, because a group commits in two phases while it moves. Those
+// that have come furthest go first.
+func (b *groupPlacer) queueMoves(groups []*placedGroup, arrivalsMax int) {
+	missing := func(g *placedGroup, id uint64) (n int) {
+		for _, r := range g.regions {
+			if !r.IsOn(id) {
+				n++
+			}
+		}
+		return n
+	}
+	rest := make(map[*placedGroup]float64, len(groups))
+	for _, g := range groups {
+		for _, id := range g.stores {
+			rest[g] += float64(missing(g, id)) / float64(len(g.regions))
+		}
+	}
+	slices.SortStableFunc(groups, func(x, y *placedGroup) int { return cmp.Compare(rest[x], rest[y]) })
+	for _, g := range groups {
+		g.waits = slices.ContainsFunc(g.stores, func(id uint64) bool { return b.store(id).arrivals >= arrivalsMax && missing(g, id) > 0 })
+		for _, id := range g.stores {
+			if s := b.Stores[id]; !g.waits && s != nil && b.Connected(s) && s.Accepts() {
+				b.store(id).arrivals += missing(g, id)
+			}
+		}
 	}
 }
 
@@ -192,7 +215,7 @@ func (b *groupPlacer) replace(g *placedGroup, i int, to uint64) {
 
 // mayReplace reports whether replace is allowed, for a group that then has the given leader.
 func (b *groupPlacer) mayReplace(g *placedGroup, i int, to *groupStore, leader uint64) bool {
-	if !g.fresh && to.arrivals >= arrivalsMax || slices.Contains(g.stores, to.id) || b.isPaused(BalanceRegion) {
+	if slices.Contains(g.stores, to.id) || b.isPaused(BalanceRegion) {
 		return false
 	}
 	expected := max(to.held.Bytes-b.Regions.Held(to.id).Bytes, 0) + g.weight.Bytes

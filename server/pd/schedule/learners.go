@@ -125,7 +125,7 @@ func (p planner) addLearner(r *cluster.Region, lost *metapb.Peer) *operator {
 		return removePeer("remove-lost-learner", lost)
 	case !exists:
 		return p.vacateStoreForLearner(r)
-	case to == 0 || !p.mayCopy(r, to, copiesMax/2):
+	case to == 0 || !p.mayMove(r, to):
 		return nil
 	}
 	return p.moveLearner(desc, from, to)
@@ -188,7 +188,7 @@ func (p planner) vacateStoreForLearner(r *cluster.Region) *operator {
 			continue
 		}
 		to := p.chooseStoreAmong(r, m.StoreId, (*cluster.Store).Accepts)
-		if to != 0 && p.mayCopy(r, to, copiesMax/2) && spec.Met(p.storesOf(append(storeIDs(r, m.StoreId), to))) >= met {
+		if to != 0 && p.mayMove(r, to) && spec.Met(p.storesOf(append(storeIDs(r, m.StoreId), to))) >= met {
 			return p.moveReplica("make-room", m.StoreId, to)
 		}
 	}
@@ -250,7 +250,7 @@ func (p planner) balanceLearner(r *cluster.Region) *operator {
 		if to == 0 || r.IsPending(m.Id) || p.learnerCost(stats, r, m.StoreId, to) > p.learnerCost(stats, r, m.StoreId, m.StoreId) {
 			continue
 		}
-		if stats.gain(r.Weight(), p.weightOf(stats, m.StoreId), p.weightOf(stats, to)) > 0 && p.mayCopy(r, to, copiesMax/2) {
+		if stats.gain(r.Weight(), p.weightOf(stats, m.StoreId), p.weightOf(stats, to)) > 0 && p.mayMove(r, to) {
 			return p.moveLearner("balance-learner", m.StoreId, to)
 		}
 	}

@@ -13,6 +13,9 @@ const (
 	copiesMax = 512 << 20
 	// copyMin is the minimum size that a replica counts as, because even an empty one costs its leader several steps.
 	copyMin = 32 << 20
+	// moveInterval is the mean time between two optional moves to one store while the cluster serves clients. Moves of small
+	// replicas would otherwise take all CPU time, for snapshots, compactions and columnar replicas.
+	moveInterval = time.Second
 	// transfersMax is how many concurrent leader transfers for balancing a store may take part in.
 	transfersMax = 4
 	// moveTimeout is the age at which an unfinished move is no longer tracked. The replica checker still completes it.
@@ -53,6 +56,21 @@ func copyCost(r *cluster.Region) uint64 { return max(r.Size, copyMin) }
 func (p planner) mayCopy(r *cluster.Region, to uint64, limit uint64) bool {
 	free := func(busy uint64) bool { return busy == 0 || busy+copyCost(r) <= limit }
 	return free(p.influence[to].in) && free(p.influence[r.Leader.StoreId].out)
+}
+
+// mayMove is mayCopy for a move that can wait, because it restores no redundancy and no client waits for it.
+func (p planner) mayMove(r *cluster.Region, to uint64) bool {
+	return p.mayCopy(r, to, copiesMax/2) && !p.isThrottled(to)
+}
+
+// isThrottled reports whether the next optional move to a store has to wait for moveInterval.
+func (p planner) isThrottled(to uint64) bool {
+	return p.Now.Before(p.nextMove[to]) && p.Affinities.IsServing(p.Now, p.Loads)
+}
+
+// paceMoves counts a move to a store. Like a token bucket, it lets a late move shorten the next interval, and it runs up no debt.
+func (s *Scheduler) paceMoves(now time.Time, to uint64) {
+	s.nextMove[to] = now.Add(moveInterval - min(max(now.Sub(s.nextMove[to]), 0), moveInterval/2))
 }
 
 // mayTransfer reports whether the limits allow another balancing leader transfer between two stores.

@@ -67,7 +67,7 @@ func (p planner) colocate(r, t *cluster.Region) *operator {
 			to = m.StoreId
 		}
 	}
-	if to == 0 || !p.mayCopy(r, to, copiesMax/2) {
+	if to == 0 || !p.mayMove(r, to) {
 		return nil
 	}
 	op := p.moveReplica("merge-region", from, to)

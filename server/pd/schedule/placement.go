@@ -277,7 +277,7 @@ func (p planner) placeReplica(r *cluster.Region) *operator {
 	var from, to uint64
 	for _, id := range p.candidates(stats, spec).order {
 		s := p.Stores[id]
-		if s == nil || !p.canReceive(id, s, r) || !p.mayCopy(r, id, copiesMax/2) {
+		if s == nil || !p.canReceive(id, s, r) || !p.mayMove(r, id) {
 			continue
 		}
 		for _, m := range r.Meta.Peers {

@@ -109,7 +109,7 @@ func (p planner) addPeer(r *cluster.Region, from uint64) *operator {
 	if to == 0 {
 		return p.promotePermanentLearner(r, from)
 	}
-	if !p.mayCopy(r, to, copiesMax) {
+	if old := r.PeerOn(from); !p.mayCopy(r, to, copiesMax) || old != nil && p.IsUpToDate(r, old) && p.isThrottled(to) {
 		return nil
 	}
 	desc := "add-replica"

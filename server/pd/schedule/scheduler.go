@@ -35,6 +35,7 @@ type Scheduler struct {
 	operators   map[uint64]*operator      // by region ID
 	moves       map[uint64]*move          // by region ID
 	influence   map[uint64]storeInfluence // by store ID
+	nextMove    map[uint64]time.Time      // by store ID; see isThrottled
 	patrolKey   []byte                    // where the next patrol resumes
 	scatters    map[uint64]*scatter       // by region ID
 	groups      map[string]*group         // scatter groups, by name
@@ -49,7 +50,7 @@ type Scheduler struct {
 func New(cfg Config) *Scheduler {
 	return &Scheduler{
 		cfg: cfg, operators: make(map[uint64]*operator), moves: make(map[uint64]*move), influence: make(map[uint64]storeInfluence),
-		scatters: make(map[uint64]*scatter), groups: make(map[string]*group),
+		scatters: make(map[uint64]*scatter), groups: make(map[string]*group), nextMove: make(map[uint64]time.Time),
 		colocation: colocation{siblings: make(map[uint64]sibling)},
 	}
 }
@@ -112,6 +113,7 @@ func (s *Scheduler) Next(v *cluster.View, r *cluster.Region, newID NewID) (*pdpb
 	if op.move != nil {
 		op.move.desc, op.move.reason = op.desc, op.reason
 		s.startMove(op.move, r)
+		s.paceMoves(v.Now, op.move.to)
 	}
 	return address(op.command, r), nil
 }
