@@ -244,7 +244,7 @@ bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed 
 	for topology in playground production; do for set in tpch heavy; do \
 		bin/bench -analytics -duckdb $(DUCKDB) -set $$set -scale 10 -runs 3 -topology $$topology || exit 1; done; done
 	bin/bench -scaleout 1,3,6 -scale 1 -runs 5
-	bin/bench -capacity 3,4,6,9 -rounds 3 -warehouses 9 -scale 1
+	bin/bench -capacity 4,6,9 -rounds 3 -warehouses 9 -scale 1
 	bin/bench -resize
 	bin/bench -mixed -scale 1 -time 30s
 	for set in 1000000x128 200000x768; do bin/bench -vector $$set -postgres "$(POSTGRES)" && bin/bench -vector $$set -topology production || exit 1; done

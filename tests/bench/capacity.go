@@ -1,9 +1,7 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"database/sql"
 	"flag"
 	"fmt"
 	"io"
@@ -11,23 +9,23 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/internal/bench/sets"
 )
 
 // -capacity estimates what more nodes would give if each had its own machine. The busiest node would then limit the cluster, so
-// capacity is the work for each CPU second of that node, less what it uses while idle. Here the nodes share the cores and their
-// caches, which makes a larger cluster seem worse. The counts of requests and system calls do not depend on that as much.
+// capacity is the work for each CPU second of that node, less what it uses while idle. A larger cluster takes turns with one of three.
+//
+// Here all nodes share the cores and their caches, so every request costs more when there are more processes, whether or not they
+// form one cluster. A control run separates the two: it loads as many clusters of three at once as have the same number of nodes.
 
 const (
-	maxNodes       = 10 // whose ports fit in one offset
-	clientsPerNode = 16
+	maxNodes = 10 // whose ports fit in one offset
 	// terminalsPerWarehouse is the same for all sizes of the cluster, because it determines the conflicts.
 	terminalsPerWarehouse = 4
-	// hibernationTime is how long after the last statement the regions of a table hibernate.
-	hibernationTime = 12 * time.Second
 )
 
 // capacityOptions are the flags of -capacity and -resize.
@@ -37,303 +35,248 @@ type capacityOptions struct {
 }
 
 func (o *capacityOptions) register(fs *flag.FlagSet) {
-	listVar(fs, &o.sizes, "capacity", nil, "compare the work of the busiest node in clusters of these numbers of nodes")
+	listVar(fs, &o.sizes, "capacity", nil, "compare the work of the busiest node in clusters of these sizes with that in three nodes")
 	fs.BoolVar(&o.resize, "resize", false, "measure latencies while a cluster grows from three nodes to six, and shrinks again")
 }
 
-// cost is the work of one transaction, or of one pass over queries, less that of the idle cluster.
-type cost struct {
-	workload         string
-	total, busiest   float64 // CPU time in µs
-	writes, requests float64 // system calls that write to sockets and files; requests to stores
-	onePhase         float64 // commits in one phase
+// capacityWorkload runs on a cluster for some time, and returns its number of transactions.
+type capacityWorkload struct {
+	name string
+	run  func(ctx context.Context, c *meteredCluster, length time.Duration) (float64, error)
 }
 
-// clusterCosts are the measurements of one cluster.
-type clusterCosts struct {
-	nodes int
-	idle  []float64 // of each node, as a fraction of a core
-	costs []cost
+// capacitySuite has the workloads that share their tables. The regions follow the first one.
+type capacitySuite struct {
+	load, check func(context.Context, *meteredCluster) error
+	workloads   []capacityWorkload
+	hasControl  bool
+}
+
+func tenantSuite(write *tenantWorkload, others ...*tenantWorkload) capacitySuite {
+	suite := capacitySuite{
+		load:       func(ctx context.Context, c *meteredCluster) error { return write.createTables(ctx, c.s) },
+		check:      func(ctx context.Context, c *meteredCluster) error { return write.checkWrites(ctx, c.s, c.committed) },
+		hasControl: true,
+	}
+	for _, w := range append([]*tenantWorkload{write}, others...) {
+		run := func(ctx context.Context, c *meteredCluster, length time.Duration) (float64, error) {
+			return c.saturate(ctx, w, length)
+		}
+		suite.workloads = append(suite.workloads, capacityWorkload{w.name, run})
+	}
+	return suite
+}
+
+// tpccSuite has no control, because its loads take long.
+func tpccSuite(o *options) capacitySuite {
+	warehouses := o.oltp.warehouses[0]
+	load := func(ctx context.Context, c *meteredCluster) error {
+		if err := prepareTPCC(ctx, o, c.s.cluster, warehouses); err != nil {
+			return err
+		}
+		for _, statement := range splitTPCC(warehouses) {
+			if _, err := c.s.conn.ExecContext(ctx, statement); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	run := func(ctx context.Context, c *meteredCluster, length time.Duration) (float64, error) {
+		own := *o
+		own.oltp.length, own.oltp.spread = length, true
+		result, err := runTPCC(ctx, &own, c.s.cluster, warehouses, terminalsPerWarehouse*warehouses, "tpcc")
+		return result.transactions, err
+	}
+	check := func(ctx context.Context, c *meteredCluster) error { return checkTPCC(ctx, o, c.s.cluster, warehouses) }
+	return capacitySuite{load: load, check: check, workloads: []capacityWorkload{{"tpcc", run}}}
+}
+
+// capacityRun prints a row for each workload and size.
+type capacityRun struct {
+	o        options
+	w        io.Writer
+	dir      string
+	selected func(workload string) bool
 }
 
 func measureCapacity(ctx context.Context, o *options, w io.Writer, dir string) error {
-	if slices.Min(o.capacity.sizes) < productionStores || slices.Max(o.capacity.sizes) > maxNodes {
-		return fmt.Errorf("-capacity: want numbers of nodes from %d to %d", productionStores, maxNodes)
+	if slices.Min(o.capacity.sizes) <= productionStores || slices.Max(o.capacity.sizes) > maxNodes {
+		return fmt.Errorf("-capacity: want numbers of nodes from %d to %d", productionStores+1, maxNodes)
 	}
-	var all []clusterCosts
-	set := sets.TPCH(o.scale)
-	queries := &scaleOutRun{o: *o, set: set, rows: set.LazyFiles(filepath.Join(dir, "rows")), answers: map[string][]string{}}
-	for _, size := range o.capacity.sizes {
-		run := capacityRun{o: *o, selected: regexp.MustCompile(o.oltp.only).MatchString, clusterCosts: clusterCosts{nodes: size}}
-		run.o.nodes, run.o.oltp.spread = size, true
-		for _, measure := range []func(context.Context, string) error{run.measureTransactions, run.measureQueries(queries)} {
-			if err := measure(ctx, dir); err != nil {
-				return fmt.Errorf("%d nodes: %w", size, err)
+	r := capacityRun{*o, w, dir, regexp.MustCompile(o.oltp.only).MatchString}
+	fmt.Fprintln(w, "Figures are medians for one transaction, one new order of tpcc, or all queries of tpch. Pairs are three nodes / more.\n\n"+
+		"| | nodes | capacity | beside the control | µs of CPU in all nodes | in the control | write system calls | requests | "+
+		"one-phase commits |\n| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
+	for _, suite := range []capacitySuite{
+		tenantSuite(&tenantWrite, &tenantRead, &tenantLookup, &appendRows), tenantSuite(&randomWrite), tpccSuite(o),
+	} {
+		if slices.ContainsFunc(suite.workloads, func(w capacityWorkload) bool { return r.selected(w.name) }) {
+			if err := r.measureSuite(ctx, suite); err != nil {
+				return err
 			}
 		}
-		all = append(all, run.clusterCosts)
 	}
-	reportCapacity(w, all)
-	return nil
+	if !r.selected("tpch") {
+		return nil
+	}
+	return r.measureQueries(ctx)
 }
 
-// capacityRun measures one size.
-type capacityRun struct {
-	clusterCosts
-	o        options
-	selected func(workload string) bool
-	s        *deployedEngine
-	idleRate counts // in a second
-}
-
-// counts are cumulative: the work of each node, and metrics summed over all.
-type counts struct {
-	work               workShares
-	requests, onePhase float64
-}
-
-func (r *capacityRun) count(ctx context.Context) (c counts, err error) {
-	for _, port := range r.s.cluster.ports() {
-		page, err := httpGet(ctx, fmt.Sprintf("http://127.0.0.1:%d/metrics", port-mysqlPort+gatewayStatusPort))
-		if err != nil {
-			return c, err
-		}
-		for prefix, sum := range map[string]*float64{
-			"tidb_tikvclient_request_seconds_count": &c.requests, `tidb_tikvclient_one_pc_txn_counter{type="ok"}`: &c.onePhase,
-		} {
-			n, err := sumOfLines(page, prefix)
-			if err != nil {
-				return c, err
-			}
-			*sum += n
-		}
+// start returns a loaded cluster, which the caller discards.
+func (r *capacityRun) start(ctx context.Context, suite capacitySuite, size int) (*meteredCluster, error) {
+	o := r.o
+	o.nodes = size
+	s, err := deploy(ctx, &o, nodes, r.dir, "oltp")
+	if err != nil {
+		return nil, err
+	}
+	c := &meteredCluster{s: s}
+	if err := suite.load(ctx, c); err != nil {
+		return nil, s.discard(err)
 	}
 	return c, nil
 }
 
-// during returns what the nodes have done while f ran, and how long that took.
-func (r *capacityRun) during(ctx context.Context, f func() error) (used counts, took time.Duration, err error) {
-	before, err := r.count(ctx)
-	if err == nil {
-		before.work, err = r.s.cluster.work()
-	}
-	begin := time.Now()
-	if err == nil {
-		err = f()
-	}
-	if err != nil {
-		return used, 0, err
-	}
-	work, err := r.s.cluster.work()
-	if took = time.Since(begin); err != nil {
-		return used, 0, err
-	}
-	after, err := r.count(ctx)
-	return counts{work.plus(before.work, -1), after.requests - before.requests, after.onePhase - before.onePhase}, took, err
-}
-
-// measureIdle keeps the rates of the quietest of several intervals.
-func (r *capacityRun) measureIdle(ctx context.Context) error {
-	const intervals, length = 4, 3 * time.Second
-	time.Sleep(hibernationTime)
-	for range intervals {
-		used, took, err := r.during(ctx, func() error { time.Sleep(length); return nil })
-		if err != nil {
-			return err
+func (r *capacityRun) measureSuite(ctx context.Context, suite capacitySuite) (err error) {
+	var small []*meteredCluster
+	defer func() {
+		for _, c := range small {
+			err = c.s.discard(err)
 		}
-		perSecond := func(n float64) float64 { return n / took.Seconds() }
-		rate := counts{requests: perSecond(used.requests), onePhase: perSecond(used.onePhase)}
-		for _, w := range used.work {
-			rate.work = append(rate.work, work{cpu: time.Duration(perSecond(float64(w.cpu))), writes: int64(perSecond(float64(w.writes)))})
-		}
-		if r.idleRate.work == nil || rate.work.total().cpu < r.idleRate.work.total().cpu {
-			r.idleRate = rate
-		}
-	}
-	for _, w := range r.idleRate.work {
-		r.idle = append(r.idle, w.cpu.Seconds())
-	}
-	log.Printf("%d nodes: idle shares of a core: %.3f", r.nodes, r.idle)
-	return nil
-}
-
-// measure records the median cost of a workload's runs. run returns its number of transactions.
-func (r *capacityRun) measure(ctx context.Context, workload string, run func() (float64, error)) error {
-	var runs []cost
-	for range r.o.oltp.rounds {
-		var n float64
-		used, took, err := r.during(ctx, func() (err error) { n, err = run(); return err })
-		if err != nil {
-			return fmt.Errorf("%s: %w", workload, err)
-		}
-		net := func(count, idle float64) float64 { return (count - idle*took.Seconds()) / n }
-		c := cost{workload: workload}
-		c.requests, c.onePhase = net(used.requests, r.idleRate.requests), net(used.onePhase, r.idleRate.onePhase)
-		for i, w := range used.work {
-			idle := r.idleRate.work[i]
-			cpu := 1e6 * net(w.cpu.Seconds(), idle.cpu.Seconds())
-			c.total, c.busiest, c.writes = c.total+cpu, max(c.busiest, cpu), c.writes+net(float64(w.writes), float64(idle.writes))
-		}
-		log.Printf("%d nodes: %.0f a second, %+v", r.nodes, n/took.Seconds(), c)
-		runs = append(runs, c)
-	}
-	slices.SortFunc(runs, func(a, b cost) int { return cmp.Compare(a.busiest, b.busiest) })
-	r.costs = append(r.costs, runs[len(runs)/2])
-	return nil
-}
-
-// saturate runs a workload without pauses on all nodes, and returns its number of transactions.
-func (r *capacityRun) saturate(ctx context.Context, w *tenantWorkload, length time.Duration) (float64, error) {
-	var done atomic.Int64
-	end := time.Now().Add(length)
-	err := eachClient(ctx, r.s.cluster.ports(), r.s.database, clientsPerNode, func(ctx context.Context, conn *sql.Conn) error {
-		for time.Now().Before(end) {
-			if err := w.runOnce(ctx, conn); err != nil {
+	}()
+	for _, size := range slices.Sorted(slices.Values(r.o.capacity.sizes)) {
+		for len(small) == 0 || suite.hasControl && len(small) < size/productionStores {
+			c, err := r.start(ctx, suite, productionStores)
+			if err != nil {
 				return err
 			}
-			done.Add(1)
+			small = append(small, c)
 		}
-		return nil
-	})
-	return float64(done.Load()), err
-}
-
-// settle repeats a short run of a workload until the regions have followed it, and stay where they are.
-func (r *capacityRun) settle(ctx context.Context, run func(length time.Duration) error) error {
-	const step, first, most = 12 * time.Second, 30 * time.Second, 4 * time.Minute
-	var last []ctlRow
-	for begin := time.Now(); time.Since(begin) < most; {
-		if err := run(step); err != nil {
-			return err
+		large, err := r.start(ctx, suite, size)
+		if err == nil {
+			err = large.s.discard(r.compare(ctx, suite, small, large))
 		}
-		regions, err := r.s.cluster.ctl(ctx, "regions")
 		if err != nil {
-			return err
+			return fmt.Errorf("%d nodes: %w", size, err)
 		}
-		if slices.Equal(regions, last) && time.Since(begin) > first {
-			log.Printf("%d nodes: the regions have settled after %.0f s", r.nodes, (time.Since(begin) - step).Seconds())
-			return nil
-		}
-		last = regions
 	}
-	log.Printf("%d nodes: regions are still moving after %s", r.nodes, most)
 	return nil
 }
 
-func (r *capacityRun) measureTransactions(ctx context.Context, dir string) (err error) {
-	workloads := []*tenantWorkload{&tenantWrite, &tenantRead, &tenantLookup, &appendRows, &randomWrite}
-	workloads = slices.DeleteFunc(workloads, func(w *tenantWorkload) bool { return !r.selected(w.name) })
-	if len(workloads) == 0 && !r.selected("tpcc") {
-		return nil
+// inParallel calls f for all clusters at once.
+func inParallel(clusters []*meteredCluster, f func(i int, c *meteredCluster) error) error {
+	var all errgroup.Group
+	for i, c := range clusters {
+		all.Go(func() error { return f(i, c) })
 	}
-	if r.s, err = deploy(ctx, &r.o, nodes, dir, "oltp"); err != nil {
-		return err
-	}
-	defer func() { err = r.s.discard(err) }()
-	if err := r.prepare(ctx, &tenantWrite); err != nil {
-		return err
-	}
-	if err := r.measureIdle(ctx); err != nil {
-		return err
-	}
-	for _, w := range workloads {
-		if w == &randomWrite {
-			if err := r.prepare(ctx, w); err != nil {
-				return err
-			}
-		}
-		if err := r.measure(ctx, w.name, func() (float64, error) { return r.saturate(ctx, w, r.o.oltp.length) }); err != nil {
+	return all.Wait()
+}
+
+// compare lets the regions settle, and then measures each workload.
+func (r *capacityRun) compare(ctx context.Context, suite capacitySuite, small []*meteredCluster, large *meteredCluster) error {
+	all := append(slices.Clone(small), large)
+	for _, step := range []func(c *meteredCluster) error{
+		func(c *meteredCluster) error {
+			return c.settle(ctx, func(length time.Duration) error { _, err := suite.workloads[0].run(ctx, c, length); return err })
+		},
+		func(c *meteredCluster) error { return c.s.cluster.awaitColumns(ctx) },
+		func(c *meteredCluster) error { return c.measureIdle(ctx) },
+	} {
+		if err := inParallel(all, func(_ int, c *meteredCluster) error { return step(c) }); err != nil {
 			return err
 		}
 	}
-	if !r.selected("tpcc") {
-		return nil
+	log.Printf("idle shares of a core: %.3f, and %.3f", small[0].idleShares(), large.idleShares())
+	for _, w := range suite.workloads {
+		if !r.selected(w.name) {
+			continue
+		}
+		rounds, err := r.alternate(ctx, w, small, large)
+		if err != nil {
+			return fmt.Errorf("%s: %w", w.name, err)
+		}
+		r.report(w.name, large.s.cluster.stores(), rounds)
 	}
-	return r.measureTPCC(ctx)
+	return suite.check(ctx, large)
 }
 
-// prepare creates the tables of a workload that writes, and runs it until their regions have settled.
-func (r *capacityRun) prepare(ctx context.Context, w *tenantWorkload) error {
-	if err := w.createTables(ctx, r.s); err != nil {
-		return err
-	}
-	committed := 0.0
-	err := r.settle(ctx, func(length time.Duration) error {
-		n, err := r.saturate(ctx, w, length)
-		committed += n
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	return w.checkWrites(ctx, r.s, int64(committed))
-}
+// capacityRound has the costs of successive runs. control is zero if there was no such run.
+type capacityRound struct{ small, control, large cost }
 
-func (r *capacityRun) measureTPCC(ctx context.Context) error {
-	cluster, warehouses := r.s.cluster, r.o.oltp.warehouses[0]
-	if _, err := r.s.conn.ExecContext(ctx, "DROP TABLE orders, stock"); err != nil { // TPC-C has these names too
-		return err
-	}
-	if err := prepareTPCC(ctx, &r.o, cluster, warehouses); err != nil {
-		return err
-	}
-	for _, statement := range splitTPCC(warehouses) {
-		if _, err := r.s.conn.ExecContext(ctx, statement); err != nil {
+func (r *capacityRun) alternate(
+	ctx context.Context, w capacityWorkload, small []*meteredCluster, large *meteredCluster,
+) ([]capacityRound, error) {
+	measure := func(into *cost, clusters ...*meteredCluster) error {
+		costs := make([]cost, len(clusters))
+		err := inParallel(clusters, func(i int, c *meteredCluster) (err error) {
+			costs[i], err = c.measure(ctx, func() (float64, error) { return w.run(ctx, c, r.o.oltp.length) })
 			return err
+		})
+		*into = costs[0]
+		return err
+	}
+	rounds := make([]capacityRound, r.o.oltp.rounds)
+	for i := range rounds {
+		round := &rounds[i]
+		err := measure(&round.small, small[0])
+		if err == nil {
+			err = measure(&round.large, large)
 		}
+		if err == nil && len(small) > 1 {
+			err = measure(&round.control, small...)
+		}
+		if err != nil {
+			return nil, err
+		}
+		log.Printf("%s on %d nodes: %+.2f", w.name, large.s.cluster.stores(), *round)
 	}
-	run := func(length time.Duration) (float64, error) {
-		o := r.o
-		o.oltp.length = length
-		result, err := runTPCC(ctx, &o, cluster, warehouses, terminalsPerWarehouse*warehouses, "tpcc")
-		return result.transactions, err
-	}
-	if err := r.settle(ctx, func(length time.Duration) error { _, err := run(length); return err }); err != nil {
-		return err
-	}
-	if err := r.measure(ctx, "tpcc", func() (float64, error) { return run(r.o.oltp.length) }); err != nil {
-		return err
-	}
-	return checkTPCC(ctx, &r.o, cluster, warehouses)
+	return rounds, nil
 }
 
-// measureQueries returns the step that runs TPC-H in a cluster of its own. It takes the cheapest run of each query.
-func (r *capacityRun) measureQueries(queries *scaleOutRun) func(context.Context, string) error {
-	return func(ctx context.Context, dir string) error {
-		if !r.selected("tpch") {
-			return nil
+// measureQueries runs TPC-H in one cluster after another. It takes the cheapest run of each query.
+func (r *capacityRun) measureQueries(ctx context.Context) error {
+	set := sets.TPCH(r.o.scale)
+	queries := &scaleOutRun{o: r.o, set: set, rows: set.LazyFiles(filepath.Join(r.dir, "rows")), answers: map[string][]string{}}
+	var round capacityRound
+	for _, size := range append([]int{productionStores}, r.o.capacity.sizes...) {
+		layout := &layoutWork{stores: size, nodes: true}
+		if err := queries.measure(ctx, layout, r.dir); err != nil {
+			return fmt.Errorf("%d nodes: %w", size, err)
 		}
-		layout := &layoutWork{stores: r.nodes, nodes: true}
-		if err := queries.measure(ctx, layout, dir); err != nil {
-			return err
-		}
-		c := cost{workload: "tpch"}
+		var c cost
 		for _, w := range sumOf(layout.allowed, false) {
 			cpu := float64(w.cpu.Microseconds())
 			c.total, c.busiest, c.writes = c.total+cpu, max(c.busiest, cpu), c.writes+float64(w.writes)
 		}
-		r.costs = append(r.costs, c)
-		return nil
+		if round.large = c; size == productionStores {
+			round.small = c
+		} else {
+			r.report("tpch", size, []capacityRound{round})
+		}
 	}
+	return nil
 }
 
-func reportCapacity(w io.Writer, all []clusterCosts) {
-	fmt.Fprintf(w, "Figures are for one transaction, one new order of tpcc, or all queries of tpch. "+
-		"Capacity is relative to %d nodes.\n\n", all[0].nodes)
-	fmt.Fprintln(w, "| | nodes | capacity | µs of CPU in the busiest node | in all | write system calls | requests | "+
-		"one-phase commits |\n| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
-	for i, first := range all[0].costs {
-		for _, cluster := range all {
-			c := cluster.costs[i]
-			fmt.Fprintf(w, "| %s | %d | %.2f | %.0f | %.0f | %.1f | %.1f | %.2f |\n",
-				c.workload, cluster.nodes, first.busiest/c.busiest, c.busiest, c.total, c.writes, c.requests, c.onePhase)
+func (r *capacityRun) report(workload string, size int, rounds []capacityRound) {
+	cell := func(format string, figure func(capacityRound) float64) string {
+		var all []float64
+		for _, round := range rounds {
+			all = append(all, figure(round))
 		}
-	}
-	for _, cluster := range all {
-		if len(cluster.idle) > 0 {
-			fmt.Fprintf(w, "\nEach of %d idle nodes uses %.1f to %.1f %% of a core.",
-				cluster.nodes, 100*slices.Min(cluster.idle), 100*slices.Max(cluster.idle))
+		slices.Sort(all)
+		if median := all[len(all)/2]; median != 0 {
+			return fmt.Sprintf(format, median)
 		}
+		return ""
 	}
-	fmt.Fprintln(w)
+	pair := func(format string, figure func(cost) float64) string {
+		return cell(format, func(r capacityRound) float64 { return figure(r.small) }) +
+			cell(" / "+format, func(r capacityRound) float64 { return figure(r.large) })
+	}
+	fmt.Fprintf(r.w, "| %s | %d | %s | %s | %s | %s | %s | %s | %s |\n", workload, size,
+		cell("%.2f", func(r capacityRound) float64 { return r.small.busiest / r.large.busiest }),
+		cell("%.2f", func(r capacityRound) float64 { return r.control.busiest / r.large.busiest }),
+		pair("%.0f", func(c cost) float64 { return c.total }), cell("%.0f", func(r capacityRound) float64 { return r.control.total }),
+		pair("%.1f", func(c cost) float64 { return c.writes }), pair("%.1f", func(c cost) float64 { return c.requests }),
+		pair("%.2f", func(c cost) float64 { return max(c.onePhase, 0) }))
 }

@@ -265,6 +265,15 @@ func (d *deployment) settle(ctx context.Context) error {
 	return nil
 }
 
+// awaitColumns waits until no columnar replica remains to be built.
+func (d *deployment) awaitColumns(ctx context.Context) error {
+	return d.await("the columnar replicas", func() (bool, error) {
+		time.Sleep(time.Second) // reading the metrics of many nodes takes CPU time from the builds
+		m, err := d.columnarMetrics(ctx)
+		return m[pendingMetric] == 0, err
+	})
+}
+
 // await polls until done reports true.
 func (d *deployment) await(what string, done func() (bool, error)) error {
 	for begin := time.Now(); time.Since(begin) < runMax; time.Sleep(100 * time.Millisecond) {
