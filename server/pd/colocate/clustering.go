@@ -19,6 +19,7 @@ type cluster struct {
 	touching float64 // their rate
 	commits  float64 // its share of them: each commit is divided equally among its regions
 	load     float64 // commits and weighted requests
+	scans    float64 // further load, which comes in bursts: it keeps clusters from being united, but moves no group
 	origin   origin
 	place    uint64 // that of its regions if their commits gain from it, or 0
 
@@ -37,7 +38,7 @@ type link struct {
 func newClustering(g *Graph) *clustering {
 	c := &clustering{edges: g.edges, of: make([]*cluster, len(g.Regions))}
 	for v, r := range g.Regions {
-		c.of[v] = &cluster{vertices: []int32{int32(v)}, load: requestCost * r.Requests}
+		c.of[v] = &cluster{vertices: []int32{int32(v)}, load: requestCost * r.Requests, scans: byteCost * r.Bytes}
 	}
 	for i, e := range g.edges {
 		share := e.rate / float64(len(e.vertices))
@@ -121,7 +122,7 @@ func (c *clustering) merge(from, into *cluster) {
 		}
 	}
 	into.vertices, into.edges = append(into.vertices, from.vertices...), append(edges, rest...)
-	into.commits, into.load = into.commits+from.commits, into.load+from.load
+	into.commits, into.load, into.scans = into.commits+from.commits, into.load+from.load, into.scans+from.scans
 	into.origin.age, into.origin.united = max(into.origin.age, from.origin.age), into.origin.united || from.origin.united
 	*from = cluster{}
 }

@@ -23,8 +23,8 @@ type Region struct {
 	Class int
 	// Place is equal for regions that have the same leader store and replica stores.
 	Place uint64
-	// Requests is the number of its requests per second, as far as it is known.
-	Requests float64
+	// Requests and Bytes are what it serves in a second, as far as that is known.
+	Requests, Bytes float64
 }
 
 // edge stands for the commits that have the same regions.

@@ -16,6 +16,8 @@ const (
 	distributedCost = 5
 	// requestCost is the load of any other request. It is small because nodes read their own replicas.
 	requestCost = 0.02
+	// byteCost is the load of a byte that is scanned or loaded. It lies between those of rows and of columnar replicas.
+	byteCost = 1.0 / (256 << 10)
 )
 
 // The coupling of a cluster to another one is the fraction of its commits that they share. Its cohesion is the fraction that it
@@ -209,8 +211,8 @@ func (p partitioner) paysToUnite(component []*cluster) bool {
 	regions, together, mean, heaviest, before := 0, 0.0, p.fair, 0.0, false
 	for _, a := range component {
 		overhead := distributedCost * (a.commits - p.internal(a).rate)
-		mean, heaviest = mean+overhead/p.stores, max(heaviest, a.load+overhead)
-		regions, together, before = regions+len(a.vertices), together+a.load, before || a.origin.united
+		mean, heaviest = mean+(overhead+a.scans)/p.stores, max(heaviest, a.load+overhead)
+		regions, together, before = regions+len(a.vertices), together+a.load+a.scans, before || a.origin.united
 	}
 	return regions <= RegionsMax && together <= leeway(before)*max(mean, heaviest)
 }

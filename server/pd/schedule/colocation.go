@@ -116,13 +116,12 @@ func (s *Scheduler) Regroup(locked func(func(*cluster.View))) {
 	})
 }
 
-// describe completes the vertices of a graph. Regions with learners never commit together in one phase, and the work of those that
-// mostly serve scans or loads is worth spreading.
+// describe completes the vertices of a graph. Regions with learners never commit together in one phase.
 func (p planner) describe(regions []colocate.Region, usage map[uint64]cluster.Usage) {
 	bySpec, byRules := map[*cluster.Spec]int{}, map[string]int{} // tables with one policy have equal specs
 	for i := range regions {
 		r, use := p.Regions.Get(regions[i].ID), usage[regions[i].ID]
-		if r == nil || use.IsBulk() {
+		if r == nil {
 			continue
 		}
 		spec := p.Places.Of(r.Meta)
@@ -133,7 +132,7 @@ func (p planner) describe(regions []colocate.Region, usage map[uint64]cluster.Us
 			}
 			bySpec[spec] = byRules[rules]
 		}
-		regions[i].Class, regions[i].Place, regions[i].Requests = bySpec[spec], hashPlace(r), use.Queries
+		regions[i].Class, regions[i].Place, regions[i].Requests, regions[i].Bytes = bySpec[spec], hashPlace(r), use.Queries, use.Bytes
 	}
 }
 

@@ -207,6 +207,20 @@ func TestTenantsAreColocated(t *testing.T) {
 	}
 }
 
+// Scans do not keep a tenant's regions apart.
+func TestScannedTenantsAreColocated(t *testing.T) {
+	for _, bytes := range []float32{mebibyte / 8, 100 * mebibyte} {
+		w := newCommitWorkload(newModel(t, *first), 4, 16, 16, 16)
+		scans := hotspot.RegionDemand{Queries: 1, Bytes: bytes}
+		w.demand = map[uint64]hotspot.RegionDemand{1: scans, 2: scans, 3: scans, 4: scans}
+		w.run(3 * time.Minute)
+		o := w.outcome()
+		assert.InDelta(t, 1, o.onePhase, 1e-6)
+		assert.Less(t, o.leaderShare, 1.3)
+		w.assertQuiet(2 * time.Minute)
+	}
+}
+
 // With as few samples for each region as a large cluster has, their noise moves hardly anything.
 func TestColocationWithFewSamples(t *testing.T) {
 	w := newCommitWorkload(newModel(t, *first), 4, 139, 187, 274)
