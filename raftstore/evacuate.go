@@ -133,14 +133,14 @@ func (p *peer) leavesElection(m *raftpb.Message) bool {
 	return true
 }
 
-// refusesOffer reports whether a message offers leadership to a peer that is unfit for it. The leader takes no writes during an
-// offer. An order to hand over to itself ends that at once, and not after an election's time.
+// refusesOffer reports whether a message offers leadership to a peer that is unfit for it, or is still installing a snapshot. The
+// leader takes no writes during an offer. An order to hand over to itself ends that at once, and not after an election's time.
 func (l *writeLoop) refusesOffer(msg *raft_serverpb.RaftMessage) bool {
 	m := msg.GetMessage()
 	if raftpb.MessageType(m.GetMsgType()) != raftpb.MsgTimeoutNow {
 		return false
 	}
-	if p := l.store.regions.get(msg.RegionId); p == nil || !p.yields() {
+	if p := l.store.regions.get(msg.RegionId); p == nil || !p.yields() && !p.replacing.Load() {
 		return false
 	}
 	l.store.transport.Send(&raft_serverpb.RaftMessage{
