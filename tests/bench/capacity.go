@@ -71,15 +71,7 @@ func tenantSuite(write *tenantWorkload, others ...*tenantWorkload) capacitySuite
 func tpccSuite(o *options) capacitySuite {
 	warehouses := o.oltp.warehouses[0]
 	load := func(ctx context.Context, c *meteredCluster) error {
-		if err := prepareTPCC(ctx, o, c.s.cluster, warehouses); err != nil {
-			return err
-		}
-		for _, statement := range splitTPCC(warehouses) {
-			if _, err := c.s.conn.ExecContext(ctx, statement); err != nil {
-				return err
-			}
-		}
-		return nil
+		return loadTPCC(ctx, o, c.s.cluster, warehouses, splitTPCC(warehouses))
 	}
 	run := func(ctx context.Context, c *meteredCluster, length time.Duration) (float64, error) {
 		own := *o

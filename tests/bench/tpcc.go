@@ -32,6 +32,11 @@ func tpccArgs(s server, warehouses, threads int, do string, more ...string) []st
 // prepareTPCC makes go-tpc create the tables and write their rows to CSV files, and loads those with LOAD DATA. go-tpc's own INSERT
 // statements take minutes.
 func prepareTPCC(ctx context.Context, o *options, s server, warehouses int) error {
+	return loadTPCC(ctx, o, s, warehouses, nil)
+}
+
+// loadTPCC is prepareTPCC with statements that run while the tables are empty.
+func loadTPCC(ctx context.Context, o *options, s server, warehouses int, beforeLoad []string) error {
 	dir, err := os.MkdirTemp("", "scree-bench-tpcc-")
 	if err != nil {
 		return err
@@ -50,6 +55,11 @@ func prepareTPCC(ctx context.Context, o *options, s server, warehouses int) erro
 		return err
 	}
 	defer db.Close()
+	for _, statement := range beforeLoad {
+		if _, err := db.ExecContext(ctx, statement); err != nil {
+			return err
+		}
+	}
 	for _, file := range files {
 		mysql.RegisterLocalFile(file)
 		table := strings.Split(filepath.Base(file), ".")[1]
@@ -64,10 +74,12 @@ func prepareTPCC(ctx context.Context, o *options, s server, warehouses int) erro
 }
 
 func splitTPCC(warehouses int) (statements []string) {
+	var keys []string
+	for w := range warehouses {
+		keys = append(keys, fmt.Sprintf("(%d)", w+1))
+	}
 	for _, table := range []string{"warehouse", "district", "customer", "new_order", "orders", "order_line", "stock"} {
-		for w := range warehouses {
-			statements = append(statements, fmt.Sprintf("SPLIT TABLE oltp.%s BY (%d)", table, w+1))
-		}
+		statements = append(statements, "SPLIT TABLE oltp."+table+" BY "+strings.Join(keys, ", "))
 	}
 	return append(statements, "SPLIT TABLE oltp.item BY (1), (50000)")
 }
