@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"database/sql"
 	"flag"
 	"fmt"
 	"io"
@@ -9,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -47,8 +50,9 @@ type capacityWorkload struct {
 
 // capacitySuite has the workloads that share their tables. The regions follow the first one.
 type capacitySuite struct {
-	load, check func(context.Context, *meteredCluster) error
+	load, check func(context.Context, *meteredCluster) error // check may be nil
 	workloads   []capacityWorkload
+	database    string // if not oltp
 	hasControl  bool
 }
 
@@ -83,6 +87,38 @@ func tpccSuite(o *options) capacitySuite {
 	return capacitySuite{load: load, check: check, workloads: []capacityWorkload{{"tpcc", run}}}
 }
 
+// tpchSuite runs all queries once at each node, one at a time, and compares every answer with the first.
+func tpchSuite(o *options, dir string) capacitySuite {
+	set := sets.TPCH(o.scale)
+	rows := set.LazyFiles(filepath.Join(dir, "rows"))
+	var turn sync.Mutex
+	answers := map[string][]string{}
+	pass := func(ctx context.Context, conn *sql.Conn) error {
+		turn.Lock()
+		defer turn.Unlock()
+		if _, err := conn.ExecContext(ctx, "SET sql_mode = '"+sets.StandardSQL+"'"); err != nil {
+			return err
+		}
+		for _, q := range set.Queries {
+			answer, err := (&screeEngine{conn: conn}).answer(ctx, q.Text)
+			if err == nil {
+				err = checkAnswer(answers, q.Name, answer)
+			}
+			if err != nil {
+				return fmt.Errorf("%s: %w", q.Name, err)
+			}
+		}
+		return nil
+	}
+	run := func(ctx context.Context, c *meteredCluster, _ time.Duration) (float64, error) {
+		return float64(c.s.cluster.stores()), eachClient(ctx, c.s.cluster.ports(), set.Database, 1, pass)
+	}
+	return capacitySuite{
+		load:      func(ctx context.Context, c *meteredCluster) error { return c.s.load(ctx, set, rows) },
+		workloads: []capacityWorkload{{"tpch", run}}, database: set.Database,
+	}
+}
+
 // capacityRun prints a row for each workload and size.
 type capacityRun struct {
 	o        options
@@ -100,7 +136,7 @@ func measureCapacity(ctx context.Context, o *options, w io.Writer, dir string) e
 		"| | nodes | capacity | beside the control | µs of CPU in all nodes | in the control | write system calls | requests | "+
 		"one-phase commits |\n| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
 	for _, suite := range []capacitySuite{
-		tenantSuite(&tenantWrite, &tenantRead, &tenantLookup, &appendRows), tenantSuite(&randomWrite), tpccSuite(o),
+		tenantSuite(&tenantWrite, &tenantRead, &tenantLookup, &appendRows), tenantSuite(&randomWrite), tpccSuite(o), tpchSuite(o, dir),
 	} {
 		if slices.ContainsFunc(suite.workloads, func(w capacityWorkload) bool { return r.selected(w.name) }) {
 			if err := r.measureSuite(ctx, suite); err != nil {
@@ -108,17 +144,14 @@ func measureCapacity(ctx context.Context, o *options, w io.Writer, dir string) e
 			}
 		}
 	}
-	if !r.selected("tpch") {
-		return nil
-	}
-	return r.measureQueries(ctx)
+	return nil
 }
 
 // start returns a loaded cluster, which the caller discards.
 func (r *capacityRun) start(ctx context.Context, suite capacitySuite, size int) (*meteredCluster, error) {
 	o := r.o
 	o.nodes = size
-	s, err := deploy(ctx, &o, nodes, r.dir, "oltp")
+	s, err := deploy(ctx, &o, nodes, r.dir, cmp.Or(suite.database, "oltp"))
 	if err != nil {
 		return nil, err
 	}
@@ -189,6 +222,9 @@ func (r *capacityRun) compare(ctx context.Context, suite capacitySuite, small []
 		}
 		r.report(w.name, large.s.cluster.stores(), rounds)
 	}
+	if suite.check == nil {
+		return nil
+	}
 	return suite.check(ctx, large)
 }
 
@@ -223,30 +259,6 @@ func (r *capacityRun) alternate(
 		log.Printf("%s on %d nodes: %+.2f", w.name, large.s.cluster.stores(), *round)
 	}
 	return rounds, nil
-}
-
-// measureQueries runs TPC-H in one cluster after another. It takes the cheapest run of each query.
-func (r *capacityRun) measureQueries(ctx context.Context) error {
-	set := sets.TPCH(r.o.scale)
-	queries := &scaleOutRun{o: r.o, set: set, rows: set.LazyFiles(filepath.Join(r.dir, "rows")), answers: map[string][]string{}}
-	var round capacityRound
-	for _, size := range append([]int{productionStores}, r.o.capacity.sizes...) {
-		layout := &layoutWork{stores: size, nodes: true}
-		if err := queries.measure(ctx, layout, r.dir); err != nil {
-			return fmt.Errorf("%d nodes: %w", size, err)
-		}
-		var c cost
-		for _, w := range sumOf(layout.allowed, false) {
-			cpu := float64(w.cpu.Microseconds())
-			c.total, c.busiest, c.writes = c.total+cpu, max(c.busiest, cpu), c.writes+float64(w.writes)
-		}
-		if round.large = c; size == productionStores {
-			round.small = c
-		} else {
-			r.report("tpch", size, []capacityRound{round})
-		}
-	}
-	return nil
 }
 
 func (r *capacityRun) report(workload string, size int, rounds []capacityRound) {

@@ -383,6 +383,11 @@ func deploy(ctx context.Context, o *options, t topology, parent, database string
 func (d *deployment) deploy(ctx context.Context, database string) (*deployedEngine, error) {
 	s := &deployedEngine{screeEngine: &screeEngine{server: d, database: database}, cluster: d}
 	err := s.start(ctx)
+	for _, g := range d.gateways { // the third node serves seconds later, when etcd has accepted it
+		if err == nil {
+			err = execute(ctx, g, "DO 1")
+		}
+	}
 	if err == nil {
 		err = d.awaitReplicas(ctx)
 	}

@@ -102,7 +102,6 @@ func (d *deployment) work() (all workShares, err error) {
 // layoutWork holds the cheapest run of each query on one deployment.
 type layoutWork struct {
 	stores                  int                   // 0 is a playground
-	nodes                   bool                  // they are in nodes, and queries run only with tidb_allow_mpp on
 	allowed, withoutShuffle map[string]workShares // with tidb_allow_mpp on and off
 }
 
@@ -147,8 +146,6 @@ func (r *scaleOutRun) measure(ctx context.Context, l *layoutWork, dir string) (e
 	layout := production
 	if r.o.analytics.stores = l.stores; l.stores == 0 {
 		layout = playground
-	} else if l.nodes {
-		layout, r.o.nodes = nodes, l.stores
 	}
 	s, err := deploy(ctx, &r.o, layout, dir, r.set.Database)
 	if err != nil {
@@ -171,7 +168,7 @@ func (r *scaleOutRun) measure(ctx context.Context, l *layoutWork, dir string) (e
 	}
 	l.allowed, l.withoutShuffle = map[string]workShares{}, map[string]workShares{}
 	modes := []map[string]workShares{l.allowed, l.withoutShuffle}
-	if l.stores < 2 || l.nodes { // one store has no exchanges
+	if l.stores < 2 { // one store has no exchanges
 		l.withoutShuffle, modes = l.allowed, modes[:1]
 	}
 	for range r.o.runs {
@@ -208,14 +205,22 @@ func (r *scaleOutRun) runQuery(ctx context.Context, s *deployedEngine, q tpch.Qu
 	if err != nil {
 		return nil, err
 	}
-	slices.Sort(rows)
-	if _, known := r.answers[q.Name]; !known {
-		r.answers[q.Name] = rows
-	}
-	if difference := differentRows(r.answers[q.Name], rows); difference != "" {
-		return nil, fmt.Errorf("%s: the answer differs from the first: %s", q.Name, difference)
+	if err := checkAnswer(r.answers, q.Name, rows); err != nil {
+		return nil, fmt.Errorf("%s: %w", q.Name, err)
 	}
 	return after.plus(before, -1), nil
+}
+
+// checkAnswer compares the rows of a query with its first ones, which it keeps in answers.
+func checkAnswer(answers map[string][]string, query string, rows []string) error {
+	slices.Sort(rows)
+	if _, known := answers[query]; !known {
+		answers[query] = rows
+	}
+	if difference := differentRows(answers[query], rows); difference != "" {
+		return fmt.Errorf("the answer differs from the first: %s", difference)
+	}
+	return nil
 }
 
 // awaitBalance waits until the regions and their leaders have stayed the same for longer than the pause between two steps of the
