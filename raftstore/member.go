@@ -155,8 +155,9 @@ type heldOffer struct {
 	applied  uint64 // raft's applied index at the last attempt
 }
 
-// acceptOffer starts an election. Raft ignores the offer while a membership change is committed but not applied here, as right after
-// a move of the replica, and the leader would refuse writes for an election timeout. The peer therefore holds it for retryOffer.
+// acceptOffer starts an election. Raft ignores the offer while a membership change is committed but not applied here, as right
+// after a move of the replica, and the leader would refuse writes for an election timeout. The peer therefore holds the offer for
+// retryOffer.
 func (p *peer) acceptOffer(m raftpb.Message, received time.Time) {
 	p.step(m)
 	p.heldOffer = nil

@@ -20,7 +20,8 @@ import (
 )
 
 // -capacity estimates what more nodes would give if each had its own machine. The busiest node would then limit the cluster, so
-// capacity is the work for each CPU second of that node, less what it uses while idle. A larger cluster takes turns with one of three.
+// capacity is the work for each CPU second of that node, less what it uses while idle. A larger cluster takes turns with one of
+// three nodes.
 //
 // Here all nodes share the cores and their caches, so every request costs more when there are more processes, whether or not they
 // form one cluster. A control run separates the two: it loads as many clusters of three at once as have the same number of nodes.
@@ -132,7 +133,8 @@ func measureCapacity(ctx context.Context, o *options, w io.Writer, dir string) e
 		return fmt.Errorf("-capacity: want numbers of nodes from %d to %d", productionStores+1, maxNodes)
 	}
 	r := capacityRun{*o, w, dir, regexp.MustCompile(o.oltp.only).MatchString}
-	fmt.Fprintln(w, "Figures are medians for one transaction, one new order of tpcc, or all queries of tpch. Pairs are three nodes / more.\n\n"+
+	fmt.Fprintln(w, "Figures are medians for one transaction, one new order of tpcc, or all queries of tpch.\n"+
+		"Pairs are three nodes / more.\n\n"+
 		"| | nodes | capacity | beside the control | µs of CPU in all nodes | in the control | write system calls | requests | "+
 		"one-phase commits |\n| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
 	for _, suite := range []capacitySuite{

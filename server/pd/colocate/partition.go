@@ -151,7 +151,8 @@ func (p partitioner) mayRejoin(a *cluster, l link) bool {
 		(a.load+l.to.load <= keptLoadMax*p.fair || hysteresis*l.rate >= inseparable*max(a.touching, l.to.touching))
 }
 
-// adoptPlaces merges regions that are together already, and returns a partition in which they are settled. No clusters have merged yet.
+// adoptPlaces merges regions that are together already, and returns a partition in which they are settled. No clusters have
+// merged yet.
 func (p partitioner) adoptPlaces(g *Graph) Partition {
 	for _, a := range p.clusters {
 		place, inPlace := g.Regions[a.vertices[0]].Place, 0.0

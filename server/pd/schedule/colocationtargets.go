@@ -130,7 +130,8 @@ func (b *groupPlacer) candidateTargets(g *placedGroup) (list []candidateTarget) 
 		slices.Sort(stores)
 		at := slices.IndexFunc(list, func(c candidateTarget) bool { return c.leader == leader && slices.Equal(c.stores, stores) })
 		if at < 0 {
-			c := candidateTarget{target: target{stores: stores, leader: leader}, defects: b.defects(g, stores), cost: b.cost(b.stats, g.spec, stores)}
+			c := candidateTarget{target: target{stores: stores, leader: leader}}
+			c.defects, c.cost = b.defects(g, stores), b.cost(b.stats, g.spec, stores)
 			at, list = len(list), append(list, c)
 		}
 		return &list[at]
@@ -178,8 +179,8 @@ func (b *groupPlacer) addReplica(g *placedGroup, id uint64, n int) {
 	s.held.Weight, s.copies, b.copies = s.held.Add(g.weight, int64(n)), s.copies+load, b.copies+load
 }
 
-// queueMoves lets only as many groups move as the stores can receive soon, because a group commits in two phases while it moves. Those
-// that have come furthest go first.
+// queueMoves lets only as many groups move as the stores can receive soon, because a group commits in two phases while it moves.
+// Those that have come furthest go first.
 func (b *groupPlacer) queueMoves(groups []*placedGroup, arrivalsMax int) {
 	missing := func(g *placedGroup, id uint64) (n int) {
 		for _, r := range g.regions {
