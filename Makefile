@@ -224,6 +224,7 @@ bench: release tools bin/bench ## the benchmarks of docs/reference/performance.m
 	bin/bench $(OLTP) -topology nodes -spread -split -delay 1ms -workloads 'write_only|tpcc' -connections 8
 	bin/bench $(OLTP) -topology nodes -spread -workloads write_only
 	bin/bench $(OLTP) -topology production
+	bin/bench -statements -time 1s -rounds 3
 	bin/bench -beyond-memory 2000000
 	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8 -time 5s -rounds 3
 	bin/bench -log-bin

@@ -5,7 +5,7 @@
 // how the cost of statements grows with size and history, with -soak whether it stays the same for an hour, with -vector
 // nearest-neighbour search beside pgvector, with -beyond-memory transactions on more data than fits in memory, with
 // -optimizations what each optimization gains, with -capacity what more nodes give, with -resize latencies while nodes are added and
-// removed. `make bench` runs it;
+// removed, with -statements the CPU time of small statements. `make bench` runs it;
 // docs/reference/performance.md keeps the figures of a named machine.
 // MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
 package main
@@ -39,6 +39,7 @@ type options struct {
 	changing                changingOptions
 	ch                      bool
 	shapes, optimizations   bool
+	statements              bool
 	shapeScale              float64
 	soak                    soakOptions
 	views                   viewOptions
@@ -63,6 +64,7 @@ func main() {
 	flag.BoolVar(&o.ch, "ch", false, "run the CH-benCHmark: transactions and queries over the same tables, alone and together")
 	flag.IntVar(&o.bulkRows, "bulk", 0, "run large transactions of this many rows, and the statements after them")
 	flag.BoolVar(&o.shapes, "shapes", false, "measure single operations at the sizes N and 10N")
+	flag.BoolVar(&o.statements, "statements", false, "compare the CPU time of small statements with MariaDB's")
 	flag.BoolVar(&o.optimizations, "optimizations", false, "measure each optimization on its own workload, enabled and disabled")
 	flag.Float64Var(&o.shapeScale, "shape-scale", 1, "multiplies the sizes of -shapes")
 	o.soak.register(flag.CommandLine)
@@ -139,6 +141,8 @@ func run(ctx context.Context, o *options) error {
 		return measureBeyondMemory(ctx, o, os.Stdout, dir)
 	case o.shapes:
 		return measureShapes(ctx, o, os.Stdout, dir)
+	case o.statements:
+		return measureStatements(ctx, o, os.Stdout, dir)
 	case o.soak.enabled:
 		return measureSoak(ctx, o, os.Stdout, dir)
 	case o.oltp.logs && !o.oltp.enabled:
