@@ -178,16 +178,16 @@ func TestScansAreReportedToScanPriority(t *testing.T) {
 	}, func(o *coprocessor.Options) { o.Scans = scans })
 }
 
-// A busy store merges a delta by its size, at a threshold that depends on scans. An idle store merges any that is being scanned.
+// A store merges a delta by its size, at a threshold that depends on scans. An idle store merges any that is being scanned.
 func TestDeltasAreMerged(t *testing.T) {
 	withTimedTable(t, 1000, 0, func(t *testing.T, c *columnTable) {
 		c.announce(scan(false))
-		stop := c.keepBusy()
 		c.insert(0, 499)
 		require.Zero(t, c.pass(10*time.Second).Merged)
 		c.insert(499, 500)
 		require.EqualValues(t, 1, c.pass(2*time.Second).Merged, "half of the rows")
 
+		stop := c.keepBusy()
 		c.requireFromColumns(scan(false))
 		c.insert(0, 15)
 		require.EqualValues(t, 1, c.pass(10*time.Second).Merged)
@@ -276,6 +276,27 @@ func TestMemoryPressureDetachesOtherSegments(t *testing.T) {
 
 		c.requireFromColumns(scan(false))
 		require.EqualValues(t, 1, c.pass(10*time.Second).Merged)
+	})
+}
+
+// A busy store stops maintaining a segment that is not scanned. It is attached once the store is idle, and then stays so.
+func TestBusyStoreDetachesUnscannedSegments(t *testing.T) {
+	withTimedTable(t, 1000, 0, func(t *testing.T, c *columnTable) {
+		c.announce(scan(false))
+		stop := c.keepBusy()
+		c.insert(0, 10)
+		require.Zero(t, c.pass(10*time.Second).Detached)
+		c.insert(0, 200)
+		st := c.pass(10 * time.Second)
+		require.EqualValues(t, 1, st.Detached)
+		require.Zero(t, st.DeltaBytes)
+
+		stop()
+		require.EqualValues(t, 1, c.pass(time.Minute).Attached)
+		c.keepBusy()
+		c.insert(0, 10)
+		require.EqualValues(t, 1, c.pass(time.Minute).Detached)
+		c.requireFromColumns(scan(false))
 	})
 }
 

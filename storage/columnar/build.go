@@ -113,6 +113,7 @@ func (b *Build) install(event *uint64, segments ...*segment) error {
 		if s.measure(g); !g.log.isEmpty() {
 			s.markDirty(g)
 		}
+		g.caughtUp = g.size.changes
 	}
 	*event++
 	s.list.builds++

@@ -99,6 +99,7 @@ type segment struct {
 	collectedTS uint64
 	until       uint64 // of a retired segment: the highest timestamp that it serves
 	used        uint64 // Store.uses at the last plan
+	caughtUp    uint64 // size.changes when it was installed
 }
 
 type segmentState uint8

@@ -259,9 +259,9 @@ type SegmentInfo struct {
 	Small       bool
 	Rows, Bytes int64 // of the base
 	// The delta has DeltaRows committed versions, DeltaLocks locks and DeltaValues decoded rows, of which some may have been rolled
-	// back. Changes counts the changes applied to it.
+	// back. Changes counts the changes applied to it, CaughtUp of them before the segment was attached.
 	DeltaRows, DeltaLocks, DeltaValues, DeltaBytes int64
-	Changes                                        uint64
+	Changes, CaughtUp                              uint64
 }
 
 // Segments lists the live segments that overlap [start, end), in key order. An empty end is open.
@@ -276,7 +276,7 @@ func (s *Store) Segments(start, end []byte) []SegmentInfo {
 	for _, g := range s.between(mvcc.EncodeKey(start), upper) {
 		info := SegmentInfo{
 			Start: g.start, End: g.end, TS: g.ts, Columns: g.order, Attached: g.delta != nil, Clipped: g.clipped, Small: g.smallRows > 0,
-			Rows: g.rows(), Bytes: g.bytes(), Changes: g.size.changes, Indexes: g.indexInfos(),
+			Rows: g.rows(), Bytes: g.bytes(), Changes: g.size.changes, CaughtUp: g.caughtUp, Indexes: g.indexInfos(),
 			DeltaRows: g.size.versions, DeltaLocks: g.size.locks, DeltaValues: g.size.values, DeltaBytes: g.charged,
 		}
 		info.OldFormat = slices.ContainsFunc(g.files, func(f *segmentFile) bool { return f.format == oldestFormat })

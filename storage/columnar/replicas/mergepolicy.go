@@ -26,16 +26,17 @@ import (
 // segment is being scanned, the idle rule also discards rows and columns that are no longer needed, converts old files, and joins
 // small neighbours. Trickle and idle merges share optionalMerges.
 //
-// Changes cause a merge of a segment that is not being scanned only by the size rule. Under memory pressure such a segment is
-// detached instead, unless that rule applies and the store is idle. An idle store attaches it again, to find out. If the
-// deltas still do not fit, their key space stays detached for suspendedFor. A key space with a vector index is never detached,
-// and the idle rule applies to it.
+// Changes cause a merge of a segment that is not being scanned only by the size rule. A busy store detaches such a segment once its
+// upkeep has cost about as much as attaching it again will, see isCostly. Under memory pressure it is detached at once, unless the
+// size rule applies and the store is idle. An idle store attaches it again, to find out. If the deltas still do not fit, their key
+// space stays detached for suspendedFor. A key space with a vector index is never detached, and the idle rule applies to it.
 const (
 	urgentLoad = 0.5
 
 	sizeShare          = 1.0 / 8
 	unscannedSizeShare = 1.0 / 2
 	trickleShare       = 1.0 / 64
+	costlyShare        = 1.0 / 16
 	// A segment counts as having at least 1/rowsMinDivisor of the target size, so that tiny ones are not merged all the time.
 	rowsMinDivisor = 8
 
@@ -100,11 +101,13 @@ func (m *Manager) mergeJobs(spaces map[KeySpace]*spaceState) (jobs []job) {
 // classify applies the rules to an attached segment.
 func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank jobRank, share int, due bool) {
 	changed := max(g.DeltaRows, g.DeltaValues-g.DeltaLocks)
-	part := float64(changed) / float64(max(g.Rows, p.m.store.SegmentRows()/rowsMinDivisor, 1))
+	rows := float64(max(g.Rows, p.m.store.SegmentRows()/rowsMinDivisor, 1))
+	part := float64(changed) / rows
 	quiet, scanned, inUse := changed == 0 || p.isQuiet(g), s.isScanned(p.now), s.isInUse(p.now)
 	stagger := 1 + float64(crc32.ChecksumIEEE(g.Start))/math.MaxUint32
 	switch {
-	case p.urgent && !inUse && !p.idle && changed+g.DeltaLocks > 0, p.urgent && !inUse && changed > 0 && part < unscannedSizeShare:
+	case !inUse && !p.idle && (isCostly(g, rows) || p.urgent && changed+g.DeltaLocks > 0),
+		!inUse && p.urgent && changed > 0 && part < unscannedSizeShare:
 		return rankDetach, shareFull, true
 	case p.urgent && changed > 0:
 		return rankUrgentMerge, shareFull, true
@@ -115,6 +118,12 @@ func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank job
 	}
 	outdated := inUse && changed > 0 || g.Clipped || g.OldFormat || s != nil && len(missing(g.Columns, s.columns)) > 0
 	return rankOptionalMerge, shareSpare, outdated && quiet && p.idle && p.optional && g.DeltaLocks == 0
+}
+
+// isCostly reports whether a delta has received more changes than attaching its segment has read, and more than a share of the
+// base's rows, whose keys that may read too. The work of detaching and attaching in turns is thus linear in the changes.
+func isCostly(g *columnar.SegmentInfo, rows float64) bool {
+	return float64(g.Changes-g.CaughtUp) > max(float64(g.CaughtUp), rows*costlyShare)
 }
 
 func (p *mergePolicy) isQuiet(g *columnar.SegmentInfo) bool {
@@ -153,7 +162,7 @@ func (p *mergePolicy) appendDetach(jobs []job, g *columnar.SegmentInfo, space Ke
 		return jobs
 	}
 	work := func(context.Context) error {
-		if p.m.store.DeltaLoad() > urgentLoad {
+		if !p.urgent || p.m.store.DeltaLoad() > urgentLoad {
 			p.m.store.Detach(g.Start, g.End)
 			if p.idle {
 				p.m.suspend(space)
