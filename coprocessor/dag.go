@@ -41,7 +41,6 @@ type dagRun struct {
 	channels []*channel
 	sink     *batchSink // nil: rows go into the response
 	op       executor.Operator
-	pipeline *executor.Pipeline // op, if its operators are reused
 	slot     *slot
 	crew     *parallelScan // nil: all is done in one goroutine
 	offsets  []uint32
@@ -78,8 +77,8 @@ func (r *dagRun) close() error {
 	r.crew.stop()
 	r.slot.give()
 	var err error
-	if r.pipeline != nil && slices.ContainsFunc(r.columns, func(s *columnScan) bool { return s.served }) {
-		r.pipeline.Discard() // its expressions may refer to the dictionaries of blocks
+	if p, reused := r.op.(*executor.Pipeline); reused && slices.ContainsFunc(r.columns, func(s *columnScan) bool { return s.served }) {
+		p.Discard() // its expressions may refer to the dictionaries of blocks
 	}
 	if r.op != nil {
 		err = r.op.Close()
@@ -226,7 +225,7 @@ func (r *dagRun) build(ctx context.Context) (err error) {
 		return errors.New("a DAG without a scan is not supported")
 	}
 	r.newEnv(ctx)
-	if r.op, err = r.operators(); err != nil {
+	if r.op, err = r.pool.Build(r.root, r.offsets, executor.WithGiven(r.given, r.leaf), r.env); err != nil {
 		return err
 	}
 	if err := checkOffsets(r.offsets, len(r.op.Fields())); err != nil {
@@ -243,22 +242,6 @@ func (r *dagRun) build(ctx context.Context) (err error) {
 		}
 	}
 	return nil
-}
-
-// operators builds the plan's operators, or resets those of an earlier request.
-func (r *dagRun) operators() (executor.Operator, error) {
-	if r.pipelines == nil {
-		return executor.BuildOutput(r.root, r.offsets, executor.WithGiven(r.given, r.leaf), r.env)
-	}
-	r.pipeline = r.pipelines.Get(r.env)
-	in, err := r.leaf(r.pipelines.Input())
-	if err == nil {
-		err = r.pipeline.Start(in)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return r.pipeline, nil
 }
 
 // merges tells whether partial results go to a gateway, which merges them. Clients that ask for messages may count on one row for each group

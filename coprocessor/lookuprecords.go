@@ -89,7 +89,7 @@ type recordScan struct {
 // open starts a scan of records in v. Close also closes v, unless it is the request's view.
 func (f *recordScan) open(v *view, records []*coprocessor.KeyRange) error {
 	f.view, f.reader = v, v.newReader(f.scan, records)
-	op, err := newScan(f.scan, f.reader, f.run.env.Expr)
+	op, err := f.run.rowScan(f.scan, f.reader)
 	if err == nil {
 		f.Operator = fairScan{op, f.run}
 	}
@@ -104,6 +104,9 @@ func (f *recordScan) Close() error {
 	addStats(&f.run.looked.stats, f.reader.Stats())
 	f.run.looked.bytes += f.reader.bytes
 	err := f.reader.close()
+	if f.Operator != nil {
+		err = errors.Join(err, f.Operator.Close())
+	}
 	if f.view != f.run.view {
 		err = errors.Join(err, f.view.snap.Close())
 	}

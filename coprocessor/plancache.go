@@ -1,6 +1,7 @@
 package coprocessor
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -17,8 +18,8 @@ type dagPlan struct {
 	location *time.Location
 	root     *tipb.Executor
 	scans    int // that the request's ranges are for
-	// pipelines is nil if each request builds its own operators.
-	pipelines *executor.PipelinePool
+	// pool is nil if each request builds its own operators.
+	pool *executor.DAGPool
 }
 
 // resolve validates the DAG and fills in the other fields, unless that has been done.
@@ -26,8 +27,10 @@ func (p *dagPlan) resolve() (err error) {
 	if p.root != nil {
 		return nil
 	}
-	if p.location, err = timeZone(p.dag.TimeZoneName, p.dag.TimeZoneOffset); err != nil {
-		return err
+	if p.location == nil {
+		if p.location, err = timeZone(p.dag.TimeZoneName, p.dag.TimeZoneOffset); err != nil {
+			return err
+		}
 	}
 	if p.root, err = executor.Tree(p.dag.Executors); err != nil {
 		return err
@@ -36,8 +39,8 @@ func (p *dagPlan) resolve() (err error) {
 	return checkCapabilities(p.root, p.dag.Flags)
 }
 
-// planCache holds the plans of requests with executor.FlagRepeated, by their encoding. The zero value is empty, and it is safe for
-// concurrent use.
+// planCache holds the plans of requests with executor.FlagRepeated, by their encoding without the executors that have
+// executor.VaryingID. The zero value is empty, and it is safe for concurrent use.
 type planCache struct {
 	mu    sync.RWMutex
 	plans map[string]dagPlan
@@ -56,26 +59,92 @@ func (c *planCache) get(req *coprocessor.Request) (p dagPlan, err error) {
 	if err != nil {
 		return p, err
 	}
-	fits := len(data) <= cachedPlanBytesMax
-	if fits {
+	key, varying := cacheKey(data)
+	if key != nil {
 		c.mu.RLock()
-		p = c.plans[string(data)]
+		cached := c.plans[string(key)]
 		c.mu.RUnlock()
+		if cached.dag != nil && cached.replace(varying) {
+			return cached, nil
+		}
 	}
-	if p.dag != nil {
-		return p, nil
-	}
-	if p.dag, err = DecodeDAG(data); err != nil || !fits || p.dag.Flags&executor.FlagRepeated == 0 {
+	if p.dag, err = DecodeDAG(data); err != nil || key == nil || p.dag.Flags&executor.FlagRepeated == 0 {
 		return p, err
 	}
 	if err := p.resolve(); err != nil {
 		return p, err
 	}
-	if !p.dag.GetCollectExecutionSummaries() {
-		p.pipelines = executor.NewPipelinePool(p.root)
-	}
-	c.add(string(data), p)
+	p.pool = executor.NewDAGPool(p.root)
+	c.add(string(key), p)
 	return p, nil
+}
+
+// encodedExecutor is an element of a DAG's list of executors.
+type encodedExecutor struct {
+	index int
+	data  []byte
+}
+
+// The numbers of the fields DAGRequest.executors and Executor.executor_id.
+const executorsField, executorIDField = 2, 10
+
+// cacheKey splits an encoded DAG into its varying executors and the rest. key has a zero byte in place of each such executor, which
+// no field begins with. It is nil if the DAG is too large for the cache, or malformed.
+func cacheKey(data []byte) (key []byte, varying []encodedExecutor) {
+	if len(data) > cachedPlanBytesMax {
+		return nil, nil
+	}
+	copied := 0
+	for at, index := 0, 0; at < len(data); {
+		number, start, end, ok := nextField(data, at)
+		if !ok || number == 0 {
+			return nil, nil
+		}
+		if number == executorsField {
+			if isVarying(data[start:end]) {
+				varying = append(varying, encodedExecutor{index, data[start:end]})
+				key, copied = append(append(slices.Grow(key, len(data)-len(key)), data[copied:at]...), 0), end
+			}
+			index++
+		}
+		at = end
+	}
+	if varying == nil {
+		return data, nil
+	}
+	return append(key, data[copied:]...), varying
+}
+
+func isVarying(e []byte) (varies bool) {
+	for at := 0; at < len(e); {
+		number, start, end, ok := nextField(e, at)
+		if !ok {
+			return false
+		}
+		if at = end; number == executorIDField {
+			varies = string(e[start:end]) == executor.VaryingID
+		}
+	}
+	return varies
+}
+
+// replace gives a copy of a cached plan the varying executors of a request. It returns false if they are invalid, or would change
+// the shape of the tree.
+func (p *dagPlan) replace(varying []encodedExecutor) bool {
+	if varying == nil {
+		return true
+	}
+	p.dag, p.root = new(*p.dag), nil
+	p.dag.Executors = slices.Clone(p.dag.Executors)
+	for _, v := range varying {
+		e, old := new(tipb.Executor), p.dag.Executors[v.index]
+		err := decodeRequest(v.data, dagType.fields[executorsField], "DAG", e)
+		if err != nil || e.Tp != old.Tp || e.GetParentIdx() != old.GetParentIdx() {
+			return false
+		}
+		p.dag.Executors[v.index] = e
+	}
+	return p.resolve() == nil
 }
 
 // add caches a plan, and evicts arbitrary others to make room.

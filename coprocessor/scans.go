@@ -98,10 +98,7 @@ func (r *dagRun) leaf(e *tipb.Executor) (executor.Operator, error) {
 
 // rowScan returns the operator that decodes the pairs of the scan e.
 func (r *dagRun) rowScan(e *tipb.Executor, pairs executor.KVIterator) (executor.ResumableScan, error) {
-	if r.pipeline != nil && !executor.IsKeyValueScan(e) {
-		return r.pipeline.RowScan(pairs, newScan)
-	}
-	return newScan(e, pairs, r.env.Expr)
+	return r.pool.Scan(e, pairs, r.env.Expr, newScan)
 }
 
 // readsOnlyHandles reports whether e is a table scan of nothing but integer handles, as for COUNT(*). It need not load the rows.

@@ -3,6 +3,7 @@ package executor
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 )
@@ -37,9 +38,10 @@ func BuildOutput(root *tipb.Executor, offsets []uint32, leaf func(scan *tipb.Exe
 }
 
 type builder struct {
-	leaf  func(scan *tipb.Executor) (Operator, error)
-	env   *Env
-	count int
+	leaf   func(scan *tipb.Executor) (Operator, error)
+	leaves []*tipb.Executor // that are left to leaf, although they have constructors
+	env    *Env
+	count  int
 }
 
 func (b *builder) build(e *tipb.Executor, need neededColumns) (Operator, error) {
@@ -50,7 +52,7 @@ func (b *builder) build(e *tipb.Executor, need neededColumns) (Operator, error) 
 		return nil, fmt.Errorf("executor: a plan of more than %d executors", maxExecutors)
 	}
 	make := constructors[e.Tp]
-	if make == nil {
+	if make == nil || slices.Contains(b.leaves, e) {
 		op, err := b.leaf(e)
 		if err != nil {
 			return nil, err
@@ -159,10 +161,13 @@ func Children(e *tipb.Executor) []*tipb.Executor {
 // PostOrder lists the executors of a tree, children before parents: the order of a DAG's list, and of its execution
 // summaries.
 func PostOrder(root *tipb.Executor) []*tipb.Executor {
-	var list []*tipb.Executor
+	return appendPostOrder(make([]*tipb.Executor, 0, 8), root)
+}
+
+func appendPostOrder(list []*tipb.Executor, root *tipb.Executor) []*tipb.Executor {
 	for _, kid := range Children(root) {
 		if kid != nil {
-			list = append(list, PostOrder(kid)...)
+			list = appendPostOrder(list, kid)
 		}
 	}
 	return append(list, root)

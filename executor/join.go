@@ -119,7 +119,7 @@ func newHashJoin(d *tipb.Join, inputs []Operator, env *Env) (*hashJoin, error) {
 		return nil, err
 	}
 	j := &hashJoin{kind: kind, desc: d, env: env, left: inputs[0], right: inputs[1], buildLeft: d.InnerIdx == 0,
-		nullAware: d.GetIsNullAwareSemiJoin() && (kind.anti || kind.mark), account: newAccount(env)}
+		nullAware: d.GetIsNullAwareSemiJoin() && (kind.anti || kind.mark)}
 	if len(d.LeftJoinKeys) != len(d.RightJoinKeys) {
 		return nil, fmt.Errorf("executor: join of %d keys with %d", len(d.LeftJoinKeys), len(d.RightJoinKeys))
 	}
@@ -131,15 +131,30 @@ func newHashJoin(d *tipb.Join, inputs []Operator, env *Env) (*hashJoin, error) {
 	if err := j.compile(d, env); err != nil {
 		return nil, err
 	}
+	return j, j.reset(env)
+}
+
+// reset prepares a new or closed join for its inputs.
+func (j *hashJoin) reset(env *Env) error {
+	d, build, probe := j.desc, j.build, j.probe
+	*j = hashJoin{kind: j.kind, desc: d, env: env, left: j.left, right: j.right, fields: j.fields, buildLeft: j.buildLeft,
+		nullAware: j.nullAware, build: build, probe: probe, cond: j.cond, output: j.output, account: newAccount(env)}
+	*probe = probeSide{joinSide: probe.joinSide, dense: probe.dense, groups: probe.groups[:0], pairs: probe.pairs}
+	probe.pairs.reset()
+	probe.readLate(j)
+	if err := build.reset(&j.account, env); err != nil {
+		return err
+	}
+	build.shortcuts = sync.OnceValue(func() *rangeJoin { return newRangeJoin(j) })
 	if j.build.shared = broadcastOf(j.build.in); j.build.shared != nil && j.build.filter == nil {
-		return j, nil
+		return nil
 	}
 	j.build.shared = nil
 	if j.dir != nil && j.build.grouper != nil && !(j.nullAware && j.cond != nil) && len(j.left.Fields()) > 0 && len(j.right.Fields()) > 0 {
 		j.split = &joinSplit{desc: d, env: env, join: j, keyTypes: j.build.keyTypes}
 		j.build.split = j.split
 	}
-	return j, nil
+	return nil
 }
 
 func (j *hashJoin) outputFields() []*tipb.FieldType {
@@ -189,11 +204,8 @@ func (j *hashJoin) compile(d *tipb.Join, env *Env) error {
 		b, p = p, b
 	}
 	j.probe = &probeSide{joinSide: p, dense: newCompactor(keyTypes)}
-	j.probe.readLate(j, keys, conds)
-	if j.build, err = newBuildSide(b, keyTypes, &j.account, env.Expr); err == nil {
-		j.build.workers, j.build.shortcuts = env.Workers, sync.OnceValue(func() *rangeJoin { return newRangeJoin(j) })
-	}
-	return err
+	j.build = &buildSide{joinSide: b, keyTypes: keyTypes, rows: newCollector(b.in.Fields(), b.keys, b.refs)}
+	return nil
 }
 
 func (j *hashJoin) Fields() []*tipb.FieldType { return j.fields }

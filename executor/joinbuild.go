@@ -57,14 +57,14 @@ func (t joinTable) forAnother() joinTable {
 	return t
 }
 
-func newBuildSide(s *joinSide, keyTypes []*tipb.FieldType, to *account, x *expr.Context) (*buildSide, error) {
-	b := &buildSide{joinSide: s, x: x, account: to, keyTypes: keyTypes, rows: newCollector(s.in.Fields(), s.keys, s.refs)}
-	if len(keyTypes) == 0 {
-		return b, nil
+// reset empties the side, whose memory is charged to an account.
+func (b *buildSide) reset(to *account, env *Env) (err error) {
+	b.rows.truncate()
+	*b = buildSide{joinSide: b.joinSide, keyTypes: b.keyTypes, rows: b.rows, x: env.Expr, account: to, workers: env.Workers}
+	if len(b.keyTypes) > 0 {
+		b.grouper, err = agg.NewGrouperFor(b.keyTypes, b.x)
 	}
-	var err error
-	b.grouper, err = agg.NewGrouperFor(keyTypes, x)
-	return b, err
+	return err
 }
 
 // load brings the table.

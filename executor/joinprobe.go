@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 )
@@ -61,19 +60,18 @@ type pairs struct{ probe, build []int32 }
 
 func (p *pairs) reset() { p.probe, p.build = p.probe[:0], p.build[:0] }
 
-// readLate has the columns of a scan wait for the keys to be looked up, if that may save something. keys and conds are
-// those of both sides.
-func (p *probeSide) readLate(j *hashJoin, keys, conds [2][]*tipb.Expr) {
+// readLate has the columns of a scan wait for the keys to be looked up, if that may save something.
+func (p *probeSide) readLate(j *hashJoin) {
 	scan, ok := j.env.lazyScan(p.in)
 	if !ok || !j.probeDropped() || len(p.keys) == 0 {
 		return
 	}
-	at := 0
+	keys, conds := j.desc.LeftJoinKeys, j.desc.LeftConditions
 	p.output, p.cond = &j.output, j.cond
 	if j.buildLeft {
-		at, p.first = 1, len(j.left.Fields())
+		keys, conds, p.first = j.desc.RightJoinKeys, j.desc.RightConditions, len(j.left.Fields())
 	}
-	need := neededColumns{some: true}.with(keys[at], conds[at])
+	need := neededColumns{some: true}.with(keys, conds)
 	p.scan = scan
 	p.few.init(p.joinSide, !j.needsPairs())
 	for i := range p.in.Fields() {

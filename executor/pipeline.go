@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -17,36 +18,53 @@ import (
 )
 
 // PipelinePool keeps the operators of a plan that runs many times over few rows, where building them would cost more than running
-// them. The plan is a chain of selections, projections, aggregations, sorts and limits over one input. The pool is safe for
-// concurrent use, and the garbage collector empties it.
+// them. The plan is a tree of selections, projections, aggregations, sorts, limits and joins over inputs that each run provides.
+// The pool is safe for concurrent use, and the garbage collector empties it.
 //
 // A reused pipeline must behave like a new one. Its operators reset their state with the functions that their constructors call.
 // Compiled expressions keep only what would be valid for the next batch too. A pipeline is dropped if a run has failed, has warned
 // or has read the clock, because a folded constant may depend on that.
 type PipelinePool struct {
-	root, input *tipb.Executor
-	idle        sync.Pool // of *pipelineState
+	root   *tipb.Executor
+	inputs []*tipb.Executor
+	idle   sync.Pool // of *pipelineState
 }
 
-// A pipeline whose input has exceeded either bound is dropped, so that idle ones hold little memory.
+// A pipeline whose inputs have exceeded either bound is dropped, so that idle ones hold little memory.
 const (
 	// PipelineRowsMax is the number of input rows up to which operators are reused.
 	PipelineRowsMax  = 1024
 	pipelineBytesMax = 256 << 10
 )
 
-// NewPipelinePool returns a pool for the tree of root, which must not be modified afterwards. It returns nil if the tree cannot
-// be reused.
+// NewPipelinePool returns a pool for the operators at the top of a tree that can be reused, or nil if root itself cannot. The tree
+// must not be modified afterwards.
 func NewPipelinePool(root *tipb.Executor) *PipelinePool {
-	for e := root; e != nil; e = Children(e)[0] {
-		if len(Children(e)) == 0 {
-			return &PipelinePool{root: root, input: e}
-		}
-		if exprs, ok := resettableExprs(e); !ok || slices.ContainsFunc(exprs, expr.IsSingleUse) {
-			break
-		}
+	if !IsReusable(root) {
+		return nil
 	}
-	return nil
+	pool := &PipelinePool{root: root}
+	pool.addInputs(root)
+	return pool
+}
+
+func (pool *PipelinePool) addInputs(e *tipb.Executor) {
+	if !IsReusable(e) {
+		pool.inputs = append(pool.inputs, e)
+		return
+	}
+	for _, child := range Children(e) {
+		pool.addInputs(child)
+	}
+}
+
+// IsReusable reports whether the operator of e can be part of a pipeline.
+func IsReusable(e *tipb.Executor) bool {
+	if e.GetExecutorId() == VaryingID || slices.Contains(Children(e), nil) {
+		return false
+	}
+	exprs, ok := resettableExprs(e)
+	return ok && !slices.ContainsFunc(exprs, expr.IsSingleUse) && !generatesLongStrings(e)
 }
 
 // resettableExprs returns the expressions of an executor. ok is false if its operator cannot be reset.
@@ -68,6 +86,10 @@ func resettableExprs(e *tipb.Executor) (exprs []*tipb.Expr, ok bool) {
 		order, ok = e.TopN.GetOrderBy(), len(e.TopN.GetPartitionBy()) == 0
 	case tipb.ExecType_TypeLimit:
 		ok = len(e.Limit.GetPartitionBy()) == 0
+	case tipb.ExecType_TypeJoin:
+		j := e.Join
+		exprs, ok = slices.Concat(j.LeftJoinKeys, j.RightJoinKeys, j.LeftConditions, j.RightConditions, j.OtherConditions,
+			j.OtherEqConditionsFromIn), true
 	}
 	for _, item := range order {
 		exprs = append(exprs, item.GetExpr())
@@ -75,23 +97,31 @@ func resettableExprs(e *tipb.Executor) (exprs []*tipb.Expr, ok bool) {
 	return exprs, ok
 }
 
-// Input returns the leaf of the plan.
-func (pool *PipelinePool) Input() *tipb.Executor { return pool.input }
+// Inputs returns the executors below the pipeline, from left to right.
+func (pool *PipelinePool) Inputs() []*tipb.Executor { return pool.inputs }
 
-// Get returns a pipeline for one run in env, which must not collect statistics. The caller makes the input and passes it to Start.
-func (pool *PipelinePool) Get(env *Env) *Pipeline {
-	if invariants.Enabled && env.Stats != nil {
-		invariants.Failf("a reused pipeline cannot collect statistics")
+// Start returns a *Pipeline for one run in env, which must not collect statistics. inputs are the operators of Inputs. It closes
+// them if it fails.
+func (pool *PipelinePool) Start(env *Env, inputs ...Operator) (Operator, error) {
+	if invariants.Enabled && (env.Stats != nil || len(inputs) != len(pool.inputs)) {
+		invariants.Failf("a pipeline of %d inputs has %d, or collects statistics", len(pool.inputs), len(inputs))
 	}
 	s, _ := pool.idle.Get().(*pipelineState)
-	if s == nil || s.settings != settingsOf(env) {
-		s = &pipelineState{settings: settingsOf(env)}
-		s.readClock = func() time.Time {
-			s.singleUse.Store(true)
-			return s.clock()
-		}
+	if s == nil || s.settings != settingsOf(env) || !slices.EqualFunc(s.inputs, inputs, pipelineInput.accepts) {
+		s = newPipelineState(env, inputs)
 	}
-	return &Pipeline{pool: pool, env: env, state: s}
+	s.env, s.x = *env, *env.Expr
+	s.env.Expr, s.warnings = &s.x, s.x.Warnings.Total()
+	if s.clock = s.x.Now; s.clock != nil {
+		s.x.Now = s.readClock
+	}
+	for i, in := range inputs {
+		s.inputs[i].connect(in)
+	}
+	if err := s.prepare(pool); err != nil {
+		return nil, errors.Join(err, s.closeInputs())
+	}
+	return &Pipeline{pool: pool, state: s, fields: s.root.Fields()}, nil
 }
 
 // pipelineSettings are the parts of an Env for which operators are compiled.
@@ -104,104 +134,99 @@ func settingsOf(env *Env) pipelineSettings {
 	return pipelineSettings{env.Expr.Settings(), env.Partial, env.Repeats}
 }
 
-// pipelineState passes from one run to the next. The operators point to its env, x and input, which each run overwrites.
+// pipelineState passes from one run to the next. The operators point to its env, x and inputs, which each run overwrites.
 type pipelineState struct {
 	settings pipelineSettings
 	env      Env
 	x        expr.Context
-	input    pipelineInput
+	inputs   []pipelineInput
 	root     Operator               // nil before the first run
 	resets   []func(env *Env) error // of the operators that have state
-	rows     *scan                  // see Pipeline.RowScan; may be nil
 
 	clock, readClock func() time.Time
 	warnings         uint64 // their count before the run
 	singleUse        atomic.Bool
 }
 
-// Pipeline is one run of the operators of a PipelinePool. Close returns them to the pool.
-type Pipeline struct {
-	pool   *PipelinePool
-	env    *Env
-	state  *pipelineState // nil after Close
-	fields []*tipb.FieldType
+func newPipelineState(env *Env, inputs []Operator) *pipelineState {
+	s := &pipelineState{settings: settingsOf(env)}
+	s.readClock = func() time.Time {
+		s.singleUse.Store(true)
+		return s.clock()
+	}
+	for _, in := range inputs {
+		_, isScan := in.(Scan)
+		s.inputs = append(s.inputs, pipelineInput{fields: in.Fields(), isScan: isScan})
+	}
+	return s
 }
 
-// RowScan returns the table or index scan of the plan's leaf over kv. It calls build only if no earlier run has left one.
-func (p *Pipeline) RowScan(
-	kv KVIterator, build func(*tipb.Executor, KVIterator, *expr.Context) (ResumableScan, error),
-) (ResumableScan, error) {
-	if rows := p.state.rows; rows != nil {
-		rows.reset(kv)
-		return rows, nil
-	}
-	rows, err := build(p.pool.input, kv, p.env.Expr)
-	p.state.rows, _ = rows.(*scan)
-	return rows, err
-}
-
-// Start connects the operators to their input, which it closes if it fails. All inputs of a pool have the same column types, and
-// either all or none of them are a Scan.
-func (p *Pipeline) Start(in Operator) (err error) {
-	s := p.state
-	s.env, s.x = *p.env, *p.env.Expr
-	s.env.Expr, s.warnings = &s.x, s.x.Warnings.Total()
-	if s.clock = s.x.Now; s.clock != nil {
-		s.x.Now = s.readClock
-	}
-	s.input = pipelineInput{Operator: in}
-	s.input.scan, _ = in.(Scan)
-	if s.root == nil {
-		err = s.build(p.pool.root)
-	} else if err = s.reset(); err != nil {
-		err = errors.Join(err, in.Close())
-	}
-	if err == nil {
-		p.fields = s.root.Fields()
-	}
-	return err
-}
-
-func (s *pipelineState) build(root *tipb.Executor) (err error) {
-	var leaf Operator = &s.input
-	if s.input.scan != nil {
-		leaf = pipelineScan{&s.input}
-	}
-	if s.root, err = Build(root, func(*tipb.Executor) (Operator, error) { return leaf, nil }, &s.env); err != nil {
-		return err
-	}
-	// A type switch, not an interface: an operator that embeds one of these would inherit a reset that misses its own state.
-	for below := s.root; below != leaf; {
-		switch op := below.(type) {
-		case *selection:
-			below = op.Operator
-		case *scanSelection:
-			below = op.Scan
-		case *projection:
-			below = op.in
-		case *limit:
-			below, s.resets = op.Operator, append(s.resets, op.reset)
-		case *aggregation:
-			below, s.resets = op.in, append(s.resets, op.reset)
-		case sortOp:
-			below, s.resets = op.in, append(s.resets, op.reset)
-		case *topN:
-			below, s.resets = op.in, append(s.resets, op.reset)
-		default:
-			s.singleUse.Store(true)
-			return nil
-		}
-	}
-	return nil
-}
-
-func (s *pipelineState) reset() error {
+// prepare resets the operators, or builds them for the first run.
+func (s *pipelineState) prepare(pool *PipelinePool) (err error) {
 	for _, reset := range s.resets {
 		if err := reset(&s.env); err != nil {
 			return err
 		}
 	}
-	return nil
+	if s.root != nil {
+		return nil
+	}
+	b := builder{env: &s.env, leaves: pool.inputs, leaf: func(e *tipb.Executor) (Operator, error) {
+		in := &s.inputs[slices.Index(pool.inputs, e)]
+		if in.isScan {
+			return pipelineScan{in}, nil
+		}
+		return in, nil
+	}}
+	if s.root, err = b.build(pool.root, neededColumns{}); err == nil {
+		s.addResets(s.root)
+	}
+	return err
+}
+
+// addResets uses a type switch, not an interface: an operator that embeds one of these would inherit a reset that misses its own
+// state.
+func (s *pipelineState) addResets(op Operator) {
+	var below Operator
+	switch op := op.(type) {
+	case *pipelineInput, pipelineScan:
+		return
+	case *selection:
+		below = op.Operator
+	case *scanSelection:
+		below = op.Scan
+	case *projection:
+		below = op.in
+	case *limit:
+		below, s.resets = op.Operator, append(s.resets, op.reset)
+	case *aggregation:
+		below, s.resets = op.in, append(s.resets, op.reset)
+	case sortOp:
+		below, s.resets = op.in, append(s.resets, op.reset)
+	case *topN:
+		below, s.resets = op.in, append(s.resets, op.reset)
+	case *hashJoin:
+		s.addResets(op.left)
+		below, s.resets = op.right, append(s.resets, op.reset)
+	default:
+		s.singleUse.Store(true)
+		return
+	}
+	s.addResets(below)
+}
+
+func (s *pipelineState) closeInputs() (err error) {
+	for i := range s.inputs {
+		err = errors.Join(err, s.inputs[i].Close())
+	}
+	return err
+}
+
+// Pipeline is one run of the operators of a PipelinePool. Close returns them to the pool.
+type Pipeline struct {
+	pool   *PipelinePool
+	state  *pipelineState // nil after Close
+	fields []*tipb.FieldType
 }
 
 // Discard keeps Close from returning the operators to the pool.
@@ -231,27 +256,60 @@ func (p *Pipeline) Close() error {
 	}
 	p.state = nil
 	err := s.root.Close()
-	small := s.input.rows <= PipelineRowsMax && s.input.bytes+s.rows.bytes() <= pipelineBytesMax
-	if err != nil || !small || s.singleUse.Load() || s.x.Warnings.Total() != s.warnings {
+	rows, bytes := 0, int64(0)
+	for i := range s.inputs {
+		rows, bytes = rows+s.inputs[i].rows, bytes+s.inputs[i].bytes
+	}
+	if err != nil || rows > PipelineRowsMax || bytes > pipelineBytesMax || s.singleUse.Load() || s.x.Warnings.Total() != s.warnings {
 		return err
 	}
-	s.env, s.x, s.input, s.clock = Env{}, expr.Context{}, pipelineInput{}, nil
-	s.rows.release()
+	s.env, s.x, s.clock = Env{}, expr.Context{}, nil
 	p.pool.idle.Put(s)
 	return nil
 }
 
-// pipelineInput is the leaf of a pipeline. It forwards to the input of the current run, and measures it.
+// pipelineInput is a leaf of a pipeline. It forwards to the input of the current run, and measures it.
 type pipelineInput struct {
-	Operator
-	scan  Scan // the Operator, if it is one
+	// The operators above are compiled for these.
+	fields []*tipb.FieldType
+	isScan bool
+
+	op    Operator      // nil after Close
+	scan  Scan          // op, if it is one
+	last  []arrow.Array // the columns of the scan's last batch
 	rows  int
 	bytes int64
 }
 
+// accepts reports whether op can take the place of the operator that in was made for.
+func (in pipelineInput) accepts(op Operator) bool {
+	_, isScan := op.(Scan)
+	return isScan == in.isScan && slices.EqualFunc(in.fields, op.Fields(), func(a, b *tipb.FieldType) bool {
+		return a == b || a.Tp == b.Tp && a.Flag == b.Flag && a.Flen == b.Flen && a.Decimal == b.Decimal && a.Collate == b.Collate &&
+			a.Charset == b.Charset && a.Array == b.Array && slices.Equal(a.Elems, b.Elems)
+	})
+}
+
+func (in *pipelineInput) connect(op Operator) {
+	in.op, in.rows, in.bytes = op, 0, 0
+	in.scan, _ = op.(Scan)
+}
+
+func (in *pipelineInput) Fields() []*tipb.FieldType { return in.fields }
+
+// Close may be called again: by a build that has failed, and by Start.
+func (in *pipelineInput) Close() error {
+	op := in.op
+	if op == nil {
+		return nil
+	}
+	in.op, in.scan, in.last = nil, nil, nil
+	return op.Close()
+}
+
 func (in *pipelineInput) Next(ctx context.Context) (Batch, error) {
-	b, err := in.Operator.Next(ctx)
-	if in.rows += b.Rows; in.scan == nil && in.rows <= PipelineRowsMax {
+	b, err := in.op.Next(ctx)
+	if in.rows += b.Rows; in.rows <= PipelineRowsMax {
 		in.bytes += column.Size(b)
 	}
 	return b, err
@@ -262,12 +320,24 @@ type pipelineScan struct{ *pipelineInput }
 
 func (in pipelineScan) NextRows(ctx context.Context) (Batch, error) {
 	b, err := in.scan.NextRows(ctx)
-	in.rows += b.Rows
+	in.rows, in.last = in.rows+b.Rows, b.Cols
 	return b, err
 }
 
-func (in pipelineScan) Load(col int, sel []int32) error { return in.scan.Load(col, sel) }
+func (in pipelineScan) Load(col int, sel []int32) error {
+	return in.measure(col, in.scan.Load(col, sel))
+}
 
-func (in pipelineScan) LoadEncoded(col int, sel []int32) error { return in.scan.LoadEncoded(col, sel) }
+func (in pipelineScan) LoadEncoded(col int, sel []int32) error {
+	return in.measure(col, in.scan.LoadEncoded(col, sel))
+}
+
+// measure counts a column that a load has set, unless that has failed.
+func (in pipelineScan) measure(col int, err error) error {
+	if err == nil && in.rows <= PipelineRowsMax {
+		in.bytes += column.Size(Batch{Cols: in.last[col : col+1]})
+	}
+	return err
+}
 
 func (in pipelineScan) Top(col int, top *TopRows) { TellTop(in.scan, col, top) }

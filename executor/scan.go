@@ -14,7 +14,6 @@ import (
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/internal/invariants"
 )
 
 // KVIterator yields the key-value pairs of a scan in order. Slices are valid until the next call.
@@ -81,6 +80,8 @@ type scan struct {
 	size    int
 	sizeMax int
 	drained bool
+
+	settings expr.Settings // of a scan in a DAGPool
 }
 
 var _ ResumableScan = (*scan)(nil)
@@ -149,30 +150,6 @@ func newScan(infos []*tipb.ColumnInfo, kv KVIterator, sizeMax int) (*scan, []row
 // reset starts the scan over kv.
 func (s *scan) reset(kv KVIterator) {
 	s.kv, s.size, s.drained = batched(kv), min(firstBatch(kv), s.sizeMax), false
-}
-
-// bytes returns the memory of the scan's columns. s may be nil.
-func (s *scan) bytes() (n int64) {
-	if s != nil {
-		for _, b := range s.out {
-			n += b.Bytes()
-		}
-	}
-	return n
-}
-
-// release drops the iterator of a closed scan that is kept for reuse. s may be nil.
-func (s *scan) release() {
-	if s == nil {
-		return
-	}
-	if s.kv = nil; invariants.Enabled { // expose a reader that keeps a batch beyond Close
-		for _, b := range s.out {
-			clear(b.I64)
-			clear(b.U64)
-			clear(b.Data)
-		}
-	}
 }
 
 // firstBatch is the size of the first batch: all rows, where these are known to be few.

@@ -55,7 +55,7 @@ func sizesDiffer(a, b float64) bool {
 
 // scanSizes returns the scans of a query whose estimates may depend on parameters.
 func scanSizes(ctx *bind.Context, q *exec.Query) (sizes []scanSize) {
-	if len(q.Parameters) == 0 {
+	if len(q.Parameters) == 0 || readsFirstRows(q) {
 		return nil
 	}
 	var visit func(p physical.Node)

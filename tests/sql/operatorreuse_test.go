@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,20 @@ var reusedQueries = []string{
 	"SELECT id, RAND(7) FROM t WHERE id BETWEEN ? AND ? ORDER BY id",                          // it has state
 	"SELECT id FROM t WHERE id > ? AND k + n > ? ORDER BY id LIMIT 4",                         // a parameter in a filter
 	"SELECT id + ? FROM t WHERE id < ? ORDER BY id DESC LIMIT 4",                              // and in the result
+	// Parameters below an aggregation, in an aggregate, in a pattern and in a join.
+	"SELECT COUNT(*), SUM(n) FROM t FORCE INDEX (k) WHERE k > ? AND n + id < ?",
+	"SELECT n, SUM(k + ?) FROM t WHERE id < ? GROUP BY n HAVING COUNT(*) > 1 ORDER BY n",
+	`SELECT id FROM t WHERE s LIKE CONCAT("%", ? % 10, "%") AND id > ? ORDER BY id LIMIT 5`,
+	"SELECT /*+ INL_JOIN(b) */ a.id, b.id FROM t a JOIN t b ON b.k = a.k AND b.n < ? % 20 + a.n WHERE a.id = ? ORDER BY 2",
+	"SELECT /*+ INL_JOIN(b) */ a.id, b.s FROM t a LEFT JOIN t b ON b.k = a.n AND b.s > a.s WHERE a.id BETWEEN ? AND ? ORDER BY 1, 2",
+	"SELECT /*+ HASH_JOIN(a, b) */ a.id, b.id, b.ts FROM t a LEFT JOIN t b ON b.s = a.s AND b.id < 9 WHERE a.id BETWEEN ? AND ? " +
+		"ORDER BY 1, 2",
+	"SELECT /*+ HASH_JOIN(a, b) */ a.id, b.id FROM t a RIGHT JOIN t b ON b.n > a.n AND a.id < 4 WHERE b.id BETWEEN ? AND ? " +
+		"ORDER BY 1, 2",
+	"SELECT id, n NOT IN (SELECT n FROM t WHERE id < ?) FROM t WHERE id > ? ORDER BY id LIMIT 9",
+	"SELECT id, (SELECT MAX(n) FROM t b WHERE b.k = a.n) FROM t a WHERE id BETWEEN ? AND ? ORDER BY id",
+	"SELECT id, (SELECT s FROM t b WHERE b.id > a.k AND b.n > a.n ORDER BY id LIMIT 1) FROM t a WHERE id BETWEEN ? AND ? ORDER BY id",
+	"SELECT id, SUM(n) OVER (ORDER BY id) FROM t WHERE id BETWEEN ? AND ? ORDER BY id LIMIT 2, 9",
 }
 
 // TestOperatorReuse runs cached plans in concurrent sessions, with changing ranges, settings and uncommitted writes. Rows, errors
@@ -55,6 +70,7 @@ func TestOperatorReuse(t *testing.T) {
 					fmt.Sprintf("SET time_zone = '%s', timestamp = %d", []string{"UTC", "Europe/Berlin"}[r.IntN(2)], 1e9+r.IntN(1e8)),
 					fmt.Sprintf("UPDATE t SET n = n + 1 WHERE id %% 9 = %d", r.IntN(18)),
 				}
+				setup = slices.Delete(setup, 3, 3+r.IntN(2)) // only reads without own writes look records up in the stores
 				reusing.exec(t, setup...)
 				plain.exec(t, setup...)
 				for i, query := range reusedQueries {

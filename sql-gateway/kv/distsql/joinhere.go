@@ -17,7 +17,8 @@ func (s *selector) joinHere(t kvclient.Task, out *stream) error {
 	below, above := splitBelowJoins(s.req.DAG.Executors)
 	req, stats := s.localRequest(), new(Stats)
 	x := req.Env.Expr
-	op, err := buildLocally(req, above, func(*tipb.Executor) (executor.Operator, error) { return s.selectBelow(t, below, x, stats) })
+	plan := &Prepared{dag: &tipb.DAGRequest{Executors: above}}
+	op, err := buildLocally(req, plan, func(*tipb.Executor) (executor.Operator, error) { return s.selectBelow(t, below, x, stats) })
 	if err != nil {
 		return err
 	}

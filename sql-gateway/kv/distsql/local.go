@@ -36,21 +36,11 @@ func SelectLocally(req *Request, pairs kvclient.Iterator) (executor.Operator, er
 
 // openLocally builds the operators of the DAG over pairs, or resets those of an earlier request.
 func openLocally(req *Request, pairs kvclient.Iterator) (*localOperator, error) {
-	prepared := req.prepared()
-	if prepared == nil || prepared.pipelines == nil {
-		x := req.Env.Expr
-		return buildLocally(req, req.DAG.Executors, func(scan *tipb.Executor) (executor.Operator, error) {
-			return newScan(scan, pairs, x)
-		})
+	p, x := req.prepared(), req.Env.Expr
+	if p == nil {
+		p = &Prepared{dag: req.DAG}
 	}
-	op := newLocalOperator(req)
-	pipeline := prepared.pipelines.Get(&op.env)
-	in, err := pipeline.RowScan(pairs, newScan)
-	if err != nil {
-		return nil, err
-	}
-	op.Operator = pipeline
-	return op, pipeline.Start(in)
+	return buildLocally(req, p, func(scan *tipb.Executor) (executor.Operator, error) { return p.pool.Scan(scan, pairs, x, newScan) })
 }
 
 // ScansBackward reports whether the scan of a DAG reads its keys in descending order.
@@ -58,27 +48,23 @@ func ScansBackward(plan *tipb.DAGRequest) bool {
 	return slices.ContainsFunc(plan.Executors, func(e *tipb.Executor) bool { return e.TblScan.GetDesc() || e.IdxScan.GetDesc() })
 }
 
-// buildLocally builds a list of executors that ends like the DAG of req. leaf builds the scan.
+// buildLocally builds the executors of plan, whose list ends like that of req. leaf builds the scan.
 func buildLocally(
-	req *Request, list []*tipb.Executor, leaf func(*tipb.Executor) (executor.Operator, error),
-) (*localOperator, error) {
-	root, err := executor.Tree(list)
-	if err != nil {
-		return nil, err
+	req *Request, plan *Prepared, leaf func(*tipb.Executor) (executor.Operator, error),
+) (_ *localOperator, err error) {
+	root := plan.root
+	if root == nil {
+		if root, err = executor.Tree(plan.dag.Executors); err != nil {
+			return nil, err
+		}
 	}
-	op := newLocalOperator(req)
-	if op.Operator, err = executor.BuildOutput(root, op.offsets, executor.WithGiven(req.Given, leaf), &op.env); err != nil {
-		return nil, err
-	}
-	return op, nil
-}
-
-// newLocalOperator returns a localOperator that lacks only its input.
-func newLocalOperator(req *Request) *localOperator {
 	op := &localOperator{env: *req.Env, offsets: req.DAG.OutputOffsets, fields: req.Fields}
 	op.env.Sorted = nil   // a TopN here stands for that of a store, and is repeated above
 	op.env.Partial = true // the parent operators expect partial aggregates, as from a store
-	return op
+	if op.Operator, err = plan.pool.Build(root, op.offsets, executor.WithGiven(req.Given, leaf), &op.env); err != nil {
+		return nil, err
+	}
+	return op, nil
 }
 
 // newScan builds the table scan or index scan at the leaf of a DAG.

@@ -13,9 +13,11 @@ import (
 // Prepared is a DAG that many requests share. It is encoded once, and its operators are reused, in the stores and in the gateway.
 // It is safe for concurrent use.
 type Prepared struct {
-	dag       *tipb.DAGRequest
-	data      []byte
-	pipelines *executor.PipelinePool // may be nil
+	dag  *tipb.DAGRequest
+	pool *executor.DAGPool
+	// These are nil in the result of Vary.
+	root *tipb.Executor
+	data []byte
 }
 
 // Prepare sets executor.FlagRepeated in a DAG, which must not be modified afterwards.
@@ -26,8 +28,21 @@ func Prepare(plan *tipb.DAGRequest) (*Prepared, error) {
 		return nil, err
 	}
 	data, err := plan.Marshal()
-	return &Prepared{plan, slices.Clip(data), executor.NewPipelinePool(root)}, err
+	return &Prepared{plan, executor.NewDAGPool(root), root, slices.Clip(data)}, err
 }
+
+// DAG returns the DAG, which must not be modified.
+func (p *Prepared) DAG() *tipb.DAGRequest { return p.dag }
+
+// Vary returns the DAG with another list of executors, which differs only in those that have executor.VaryingID.
+func (p *Prepared) Vary(list []*tipb.Executor) *Prepared {
+	plan := *p.dag
+	plan.Executors = list
+	return &Prepared{dag: &plan, pool: p.pool}
+}
+
+// IsInvariant reports whether p is neither nil nor a result of Vary.
+func (p *Prepared) IsInvariant() bool { return p != nil && p.data != nil }
 
 // prepared returns r.Prepared, or nil if that is of another DAG.
 func (r *Request) prepared() *Prepared {
@@ -35,7 +50,7 @@ func (r *Request) prepared() *Prepared {
 	if p == nil || p.dag != r.DAG {
 		return nil
 	}
-	if invariants.Enabled {
+	if invariants.Enabled && p.IsInvariant() {
 		if data, err := p.dag.Marshal(); err != nil || !bytes.Equal(data, p.data) {
 			invariants.Failf("a prepared DAG has been modified: %v", p.dag)
 		}
@@ -45,7 +60,7 @@ func (r *Request) prepared() *Prepared {
 
 // encodeDAG returns the encoding of r.DAG, which the caller must not modify.
 func (r *Request) encodeDAG() ([]byte, error) {
-	if p := r.prepared(); p != nil {
+	if p := r.prepared(); p.IsInvariant() {
 		return p.data, nil
 	}
 	return r.DAG.Marshal()

@@ -81,14 +81,13 @@ func (b *broadcastOp) start(ctx context.Context) error {
 
 // gatherAll gathers the build sides. The opener knows them, and cut is the part of the plan for the stores: less than all where a build side is too large.
 func (b *broadcastOp) gatherAll(ctx context.Context) (_ *opener, cut physical.Node, large map[*physical.Join]*gatherer, err error) {
-	sub := *b.o
-	sub.leaves = map[*tipb.Executor]leaf{}
+	sub := b.o.forTree()
 	sub.received = map[*physical.Join]*executor.Broadcast{}
 	large = map[*physical.Join]*gatherer{}
 	limits := physical.BroadcastLimitsOf(sub.plan.Vars) // the bytes are those of all sides together
 	cut = b.p.Child
 	for _, j := range b.p.Joins() {
-		side, all, err := b.gather(ctx, &sub, j, &limits)
+		side, all, err := b.gather(ctx, sub, j, &limits)
 		switch {
 		case err != nil:
 			return nil, nil, nil, err
@@ -96,10 +95,10 @@ func (b *broadcastOp) gatherAll(ctx context.Context) (_ *opener, cut physical.No
 			large[j], cut = side, j.Left
 		case side.rows == 0 && (j.Kind == logical.JoinInner || j.Kind == logical.JoinSemi):
 			b.done = true
-			return &sub, cut, large, nil
+			return sub, cut, large, nil
 		}
 	}
-	return &sub, cut, large, nil
+	return sub, cut, large, nil
 }
 
 // gather evaluates the build side of a join. If that is all of it, the rows are what its receiver gets.
@@ -192,7 +191,7 @@ func (o *opener) fragment(plan, cut physical.Node, p *physical.Reader, large map
 		}
 		return o.received[j].Source(), nil
 	})
-	e, err := o.joinOf(j, child, build)
+	e, err := o.joinOf(j, child, build, false)
 	if side := large[j]; err == nil && side != nil && side.reversed {
 		e.Join.InnerIdx = 0
 	}
@@ -234,7 +233,7 @@ func (o *opener) pushedJoin(p *physical.Join) ([]*tipb.Executor, error) {
 	if err != nil {
 		return nil, err
 	}
-	join, err := o.joinOf(p, nil, nil)
+	join, err := o.joinOf(p, nil, nil, false)
 	if err != nil {
 		return nil, err
 	}

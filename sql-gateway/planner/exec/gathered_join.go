@@ -66,6 +66,23 @@ func (g *gatheredJoin) usedOf(side physical.Node) []uint32 {
 	return offsets
 }
 
+// isSwapped reports whether the build side of the hash join is not the planned one.
+func (g *gatheredJoin) isSwapped() bool { return g.single != nil || g.reversed }
+
+// openShared is open with the operator of t.
+func (g *gatheredJoin) openShared(t *compiledTree, sub *opener, outerSide physical.Node, inner *tipb.Executor) error {
+	right, err := sub.build(inner, nil)
+	if err != nil {
+		return err
+	}
+	left := g.rest()
+	if outerSide == g.p.Right {
+		left, right = right, left
+	}
+	g.join, err = t.pipelines.Start(sub.env, left, right)
+	return err
+}
+
 // open builds the hash join of the outer side, gathered rows first, and the inner one.
 func (g *gatheredJoin) open(sub *opener, outerSide physical.Node, inner *tipb.Executor) error {
 	outer := sub.leaf(nil, func() (executor.Operator, error) { return g.rest(), nil })
@@ -73,12 +90,9 @@ func (g *gatheredJoin) open(sub *opener, outerSide physical.Node, inner *tipb.Ex
 	if outerSide == g.p.Right {
 		left, right = inner, outer
 	}
-	e, err := sub.joinOf(g.p, left, right)
+	e, err := sub.joinOf(g.p, left, right, g.isSwapped())
 	if err != nil {
 		return err
-	}
-	if g.single != nil || g.reversed {
-		e.Join.InnerIdx = 1 - e.Join.InnerIdx
 	}
 	sub.stats.noteInner(g.p)
 	if g.join, err = sub.build(e, g.used); err == nil && g.allowsEncoded {

@@ -62,7 +62,7 @@ func (f *filterJoinOp) start(ctx context.Context) error {
 		f.done = true
 		return nil
 	}
-	sub := f.sub()
+	sub := f.o.forTree()
 	if all {
 		f.keys = sub.addKeys(f.p.Filters, f.batches, f.p.Gathered.Basics().Cols)
 	}

@@ -366,13 +366,6 @@ func (g *gatherer) rest() executor.Operator {
 	return op
 }
 
-// sub is an opener for the join, with leaves of its own.
-func (g *gatherer) sub() *opener {
-	sub := *g.o
-	sub.leaves = map[*tipb.Executor]leaf{}
-	return &sub
-}
-
 // lookupJoinOp is an index join: the outer side is gathered, its keys become ranges of the inner side, and an ordinary hash
 // join joins the gathered rows with what the ranges give. If the outer side has more rows than was thought, the inner
 // side is read as a whole instead.
@@ -396,11 +389,12 @@ func (l *lookupJoinOp) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	sub := l.sub()
+	sub := l.o.forTree()
 	var inner *tipb.Executor
 	if all {
 		inner, err = l.lookedUp(ctx, sub)
 	}
+	small := inner != nil && l.rows <= executor.PipelineRowsMax
 	if err == nil && inner == nil {
 		inner, err = l.whole(ctx, sub, all)
 	}
@@ -413,6 +407,12 @@ func (l *lookupJoinOp) start(ctx context.Context) error {
 			l.join = &pointJoinOp{Operator: op, of: l}
 		}
 		return err
+	}
+	switch t, err := l.o.sharedJoin(l.p, l.isSwapped()); {
+	case err != nil:
+		return err
+	case t != nil && small:
+		return l.openShared(t, sub, l.p.Outer(), inner)
 	}
 	return l.open(sub, l.p.Outer(), inner)
 }
@@ -561,37 +561,51 @@ func (l *lookupJoinOp) ranges() ([]kvclient.KeyRange, error) {
 // keyMaker makes key prefixes of rows: constants and outer expressions in the key's order.
 type keyMaker struct {
 	path  *access.Path
-	exprs []expr.Expr // nil for a constant
-	cols  []arrow.Array
+	parts []keyPart
 	one   [1][]byte // the usual result of keys
+}
+
+// keyPart is a column of the outer side or an expression over it. It is zero for a constant.
+type keyPart struct {
+	ft     *tipb.FieldType
+	offset int       // of the column
+	expr   expr.Expr // nil for a column
+	values arrow.Array
 }
 
 func (l *lookupJoinOp) newKeyMaker(path *access.Path) (*keyMaker, error) {
 	input := l.p.Outer().Basics().Cols
-	k := &keyMaker{path: path, exprs: make([]expr.Expr, len(path.Parts)), cols: make([]arrow.Array, len(path.Parts))}
+	k := &keyMaker{path: path, parts: make([]keyPart, len(path.Parts))}
 	for i, part := range path.Parts {
 		if part.Outer == nil {
+			continue
+		}
+		if at := slices.Index(input, part.Outer.Col); part.Outer.IsCol() && at >= 0 {
+			k.parts[i] = keyPart{ft: l.outer.Fields()[at], offset: at}
 			continue
 		}
 		pb, err := l.o.exprs([]*scalar.Expr{part.Outer}, input)
 		if err != nil {
 			return nil, err
 		}
-		if k.exprs[i], err = expr.Compile(pb[0], l.outer.Fields(), l.o.env.Expr); err != nil {
+		e, err := expr.Compile(pb[0], l.outer.Fields(), l.o.env.Expr)
+		if err != nil {
 			return nil, err
 		}
+		k.parts[i] = keyPart{ft: e.Type(), expr: e}
 	}
 	return k, nil
 }
 
-func (k *keyMaker) eval(b executor.Batch) error {
-	for i, e := range k.exprs {
-		if e == nil {
-			continue
-		}
-		var err error
-		if k.cols[i], err = e.Eval(b); err != nil {
-			return err
+func (k *keyMaker) eval(b executor.Batch) (err error) {
+	for i := range k.parts {
+		switch part := &k.parts[i]; {
+		case part.expr != nil:
+			if part.values, err = part.expr.Eval(b); err != nil {
+				return err
+			}
+		case part.ft != nil:
+			part.values = b.Cols[part.offset]
 		}
 	}
 	return nil
@@ -605,12 +619,12 @@ func (k *keyMaker) keys(i int) (keys [][]byte, ok bool) {
 	case keyrange.Never:
 		return nil, true
 	}
-	values := make([]*scalar.Expr, len(k.exprs))
-	for n, e := range k.exprs {
-		if e == nil {
+	values := make([]*scalar.Expr, len(k.parts))
+	for n, part := range k.parts {
+		if part.ft == nil {
 			values[n] = k.path.Parts[n].Points[0]
 		} else {
-			values[n] = scalar.Const(datum.FromColumn(k.cols[n], i, e.Type()), e.Type())
+			values[n] = scalar.Const(datum.FromColumn(part.values, i, part.ft), part.ft)
 		}
 	}
 	return k.path.KeysOf(values)
@@ -622,13 +636,13 @@ func (k *keyMaker) key(i int) ([]byte, keyrange.Fit) {
 	for n, part := range k.path.Parts {
 		var f keyrange.Fit
 		form := k.path.Form(part)
-		if k.exprs[n] == nil {
+		if k.parts[n].ft == nil {
 			if key, f = form.AppendPoint(key, part.Points[0]); f != keyrange.Fits {
 				return nil, f
 			}
 			continue
 		}
-		d := datum.FromColumn(k.cols[n], i, k.exprs[n].Type())
+		d := datum.FromColumn(k.parts[n].values, i, k.parts[n].ft)
 		if d.IsNull() {
 			return nil, keyrange.Never
 		}

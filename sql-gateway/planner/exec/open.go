@@ -139,7 +139,7 @@ func (o *opener) openRoot(q *Query) (executor.Operator, error) {
 	if err := o.scalars(q); err != nil {
 		return nil, err
 	}
-	open := o.openTop
+	open := o.open
 	if _, computes := q.Root.(*physical.Project); computes && q.StrictResult {
 		open = o.openStrictly
 	}
@@ -183,12 +183,32 @@ func (o *opener) open(p physical.Node) (executor.Operator, error) { return o.ope
 
 // openColumns is open for a consumer that uses only the columns at some offsets, or all if used is nil.
 func (o *opener) openColumns(p physical.Node, used []uint32) (executor.Operator, error) {
+	if o.env.Stats == nil && used == nil && needsNoTree(p) && !o.step.isResident(p) {
+		return o.root(p)
+	}
+	switch t, err := o.sharedTree(p); {
+	case err != nil:
+		return nil, err
+	case t != nil:
+		return o.start(t)
+	}
 	sub := o.forTree()
-	tree, err := sub.tree(p)
+	tree, err := sub.ownTree(p)
 	if err != nil {
 		return nil, err
 	}
 	return sub.build(tree, used)
+}
+
+// needsNoTree reports whether the tree of p would be one leaf, which root opens.
+func needsNoTree(p physical.Node) bool {
+	switch p := p.(type) {
+	case *physical.Reader, *physical.Lookup:
+		return true
+	case *physical.Join:
+		return p.Lookup != nil && len(p.Filters) == 0
+	}
+	return false
 }
 
 // build makes the operators of a tree whose leaves o has; see openColumns for used.
@@ -350,6 +370,20 @@ const treeMax = 45
 
 // tree describes p and what is below it.
 func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
+	if o.varies != nil {
+		return o.invariantTree(p)
+	}
+	switch t, err := o.sharedTree(p); {
+	case err != nil:
+		return nil, err
+	case t != nil:
+		return o.leaf(p, func() (executor.Operator, error) { return o.start(t) }), nil
+	}
+	return o.ownTree(p)
+}
+
+// ownTree is tree with a new operator for p.
+func (o *opener) ownTree(p physical.Node) (*tipb.Executor, error) {
 	if *o.size++; *o.size > expr.Threshold(o.env.Expr, treeMax, 4) {
 		return o.leaf(p, func() (executor.Operator, error) {
 			op, err := o.open(p)
@@ -370,7 +404,6 @@ func (o *opener) tree(p physical.Node) (*tipb.Executor, error) {
 		if p.Lookup == nil {
 			return o.join(p)
 		}
-		return o.leaf(p, func() (executor.Operator, error) { return &lookupJoinOp{o.gatheredJoin(p)}, nil }), nil
 	case *physical.Select:
 		if physical.NeverHolds(o.bindAll(p.Conds)) { // a scalar subquery has decided for all rows
 			return o.leaf(p, func() (executor.Operator, error) { return executor.NewValues(p.Types()), nil }), nil
@@ -603,14 +636,15 @@ func (o *opener) join(p *physical.Join) (*tipb.Executor, error) {
 	if err != nil {
 		return nil, err
 	}
-	return o.joinOf(p, left, right)
+	return o.joinOf(p, left, right, false)
 }
 
-func (o *opener) joinOf(p *physical.Join, left, right *tipb.Executor) (*tipb.Executor, error) {
+// joinOf describes the hash join of p. If swapped, its build side is not the planned one.
+func (o *opener) joinOf(p *physical.Join, left, right *tipb.Executor, swapped bool) (*tipb.Executor, error) {
 	lcols, rcols := p.Left.Basics().Cols, p.Right.Basics().Cols
 	both := append(lcols[:len(lcols):len(lcols)], rcols...)
 	j := &tipb.Join{JoinType: joinTypes[p.Kind], Children: []*tipb.Executor{left, right}, InnerIdx: 1}
-	if p.BuildLeft {
+	if p.BuildLeft != swapped {
 		j.InnerIdx = 0
 	}
 	if p.NullAware {
@@ -652,6 +686,8 @@ func (o *opener) root(p physical.Node) (executor.Operator, error) {
 		return o.read(p, o.rangesOf(p))
 	case *physical.Lookup:
 		return o.lookup(p, o.rangesOf(p))
+	case *physical.Join: // an index join
+		return &lookupJoinOp{o.gatheredJoin(p)}, nil
 	case *physical.Union:
 		return o.union(p)
 	case *physical.Shared:

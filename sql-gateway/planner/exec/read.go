@@ -76,10 +76,7 @@ func (o *opener) readPlan(p *physical.Reader, plan physical.Node, cols []*scalar
 
 // request describes what readPlan asks for.
 func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.Column, ranges []kvclient.KeyRange) (*ReadRequest, error) {
-	shared, err := o.sharedDAG(p, plan, cols)
-	if err != nil {
-		return nil, err
-	}
+	var err error
 	path, exact := p.Scan.Path, false
 	if ranges == nil {
 		path = o.bindPath(path)
@@ -101,9 +98,8 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	if p.Order != nil {
 		req.KeepOrder, req.Desc = true, p.Order.Desc
 	}
-	if shared != nil {
-		req.DAG, req.Prepared, req.Fields = shared.dag, shared.prepared, shared.fields
-		return req, nil
+	if err := o.shareDAG(req, p, plan, cols); err != nil || req.DAG != nil {
+		return req, err
 	}
 	return req, o.addDAG(req, p, plan, cols, exact)
 }

@@ -140,15 +140,14 @@ const residentMemoryDivisor = 4
 
 // residentJoin opens a join that builds its hash table from all rows of the invariant side, and probes with the working side.
 func (o *opener) residentJoin(p *physical.Join) (executor.Operator, error) {
-	sub := *o
-	sub.leaves = map[*tipb.Executor]leaf{}
+	sub := o.forTree()
 	side := func(n physical.Node) *tipb.Executor {
 		if p.Lookup != nil && p.Lookup.Inner == n {
 			n = p.Lookup.Whole
 		}
 		return sub.leaf(nil, func() (executor.Operator, error) { return o.open(n) })
 	}
-	e, err := sub.joinOf(p, side(p.Left), side(p.Right))
+	e, err := sub.joinOf(p, side(p.Left), side(p.Right), false)
 	if err != nil {
 		return nil, err
 	}

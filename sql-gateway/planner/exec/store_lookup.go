@@ -77,7 +77,15 @@ func (l *lookupOp) findInStore(rt Finder, index *ReadRequest) error {
 		return err
 	}
 	req := &FindRequest{ReadRequest: *index, Entries: index.Fields}
-	req.DAG, req.Fields, req.Rows = lookUpDAG(index.DAG, table.DAG, l.places), table.Fields, table.Rows
+	req.Fields, req.Rows = table.Fields, table.Rows
+	switch req.Prepared, err = o.sharedLookUp(p, index, table, l.places); {
+	case err != nil:
+		return err
+	case req.Prepared != nil:
+		req.DAG = req.Prepared.DAG()
+	default:
+		req.DAG = lookUpDAG(index.DAG, table.DAG, l.places)
+	}
 	if index.Stats != nil {
 		req.Stats = new(ReaderStats)
 	}
