@@ -37,17 +37,32 @@ func (l *lostRequests) follow(ctx context.Context, changed func() <-chan struct{
 }
 
 func (l *lostRequests) intercept(ctx context.Context, req any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
-	term := l.term.Load()
-	if term == nil || !needsQuorum(info.FullMethod) {
+	if !needsQuorum(info.FullMethod) {
 		return handle(ctx, req)
 	}
-	lost := rpctypes.ErrGRPCTimeoutDueToLeaderFail
+	var resp any
+	err := l.guard(ctx, func(ctx context.Context) (err error) {
+		resp, err = handle(ctx, req)
+		return err
+	})
+	return resp, err
+}
+
+// errLostRequest is etcd's error for a lost request. The request may still take effect.
+var errLostRequest = rpctypes.ErrGRPCTimeoutDueToLeaderFail
+
+// guard makes a call to etcd, and ends it with errLostRequest if it seems lost.
+func (l *lostRequests) guard(ctx context.Context, call func(context.Context) error) error {
+	term := l.term.Load()
+	if term == nil {
+		return call(ctx)
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer context.AfterFunc(*term, func() { cancel(lost) })()
-	resp, err := handle(ctx, req)
-	if err != nil && errors.Is(context.Cause(ctx), lost) {
-		return nil, lost
+	defer context.AfterFunc(*term, func() { cancel(errLostRequest) })()
+	err := call(ctx)
+	if err != nil && errors.Is(context.Cause(ctx), errLostRequest) {
+		return errLostRequest
 	}
-	return resp, err
+	return err
 }

@@ -239,7 +239,7 @@ func (s *Server) begin(ctx context.Context) (*leaderTerm, error) {
 	if office == nil || err != nil {
 		return nil, err
 	}
-	state, err := newEncryptedState(ctx, etcdState{office}, s.o.Keys)
+	state, err := newEncryptedState(ctx, etcdState{office, &s.lost}, s.o.Keys)
 	if err != nil {
 		return nil, errors.Join(err, office.resign(ctx))
 	}

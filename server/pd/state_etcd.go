@@ -2,6 +2,7 @@ package pd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
@@ -12,7 +13,10 @@ import (
 )
 
 // etcdState keeps State in etcd. It writes only as long as its member leads.
-type etcdState struct{ *leadership }
+type etcdState struct {
+	*leadership
+	requests *lostRequests
+}
 
 var _ State = etcdState{}
 
@@ -37,13 +41,13 @@ func (s etcdState) Save(ctx context.Context, pairs ...Pair) error {
 			ops[i] = clientv3.OpPut(p.Key, string(p.Value))
 		}
 	}
-	resp, err := s.etcd.Txn(ctx).If(s.leaderCmp()).Then(ops...).Commit()
-	if err != nil {
-		return fmt.Errorf("write to etcd: %w", err)
-	}
-	if !resp.Succeeded {
-		s.signalLost()
+	err := s.requests.guard(ctx, func(ctx context.Context) error { return s.write(ctx, ops...) })
+	switch {
+	case errors.Is(err, errNotLeader), errors.Is(err, errLostRequest):
+		s.signalLost() // a lost write could overtake later ones of this term, whereas the next term fences it
 		return errNotLeader
+	case err != nil:
+		return fmt.Errorf("write to etcd: %w", err)
 	}
 	return nil
 }
