@@ -63,6 +63,13 @@ func (r *Recorder) SetOptions(o Options) {
 	r.o = o
 }
 
+// MaySplit reports whether load-based splitting is enabled.
+func (r *Recorder) MaySplit() bool {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return !r.o.NoSplits
+}
+
 // Access describes one request to a region.
 type Access struct {
 	Region      uint64

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"iter"
 	"runtime"
 	"sync"
 	"syscall"
@@ -15,6 +16,7 @@ import (
 type demandMeter struct {
 	requests *hotspot.Recorder
 	commits  hotspot.CommitSampler
+	aligner  hotspot.Aligner
 	member   string // address of the node's placement driver
 
 	mu       sync.Mutex
@@ -24,6 +26,12 @@ type demandMeter struct {
 
 func newDemandMeter(member string) *demandMeter {
 	return &demandMeter{requests: hotspot.New(hotspot.Options{}), member: member, reported: time.Now()}
+}
+
+// recordCommit is kvclient.LocalStore.NoteCommitRegions.
+func (m *demandMeter) recordCommit(regions []uint64, keys iter.Seq2[uint64, []byte]) {
+	m.commits.Record(regions)
+	m.aligner.Record(regions, keys)
 }
 
 // rates is hotspot.Recorder.Rates.

@@ -77,7 +77,7 @@ func (c *Cluster) LocalStore() kvclient.LocalStore {
 	s, demand := c.stores[0], c.Demand()
 	local := kvclient.LocalStore{ID: s.id, AwaitAcknowledged: s.raft.AwaitAcknowledged}
 	if demand != nil {
-		local.NoteMultiRegionCommit, local.NoteCommitRegions = demand.RecordCommit, c.demand.commits.Record
+		local.NoteMultiRegionCommit, local.NoteCommitRegions = demand.RecordCommit, c.demand.recordCommit
 	}
 	return local
 }

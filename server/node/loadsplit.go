@@ -5,18 +5,25 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/storage"
+	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// loadSplitInterval is how often regions are checked for load-based splits.
-const loadSplitInterval = time.Second
+const (
+	// loadSplitInterval is how often regions are checked for load-based splits.
+	loadSplitInterval = time.Second
+	// A complete sample of commits is examined after alignInterval. An incomplete one is discarded after alignSampleAge, because so
+	// light a workload needs no alignment.
+	alignInterval, alignSampleAge = 10 * time.Second, 2 * time.Minute
+)
 
 // splitHotRegions performs load-based splits until ctx is done. The placement driver then spreads the resulting regions over the
-// stores. A region with a single replica is not split, because no other store could serve a part of it.
+// stores.
 func (s *Store) splitHotRegions(ctx context.Context) {
 	ticker := clock.NewTicker(loadSplitInterval)
 	defer ticker.Stop()
-	for last := time.Now(); ; {
+	for last, sampled := time.Now(), time.Now(); ; {
 		select {
 		case <-ctx.Done():
 			return
@@ -24,21 +31,39 @@ func (s *Store) splitHotRegions(ctx context.Context) {
 		}
 		now := time.Now()
 		seconds := now.Sub(last).Seconds()
-		splits := s.load.Splits(seconds, s.opts.demand.rates(seconds))
 		last = now
-		for _, split := range splits {
-			r, ok := s.raft.Region(split.Region)
-			if !ok || !r.IsLeader || len(r.Region.GetPeers()) < 2 {
-				continue
-			}
-			at := storage.Region{ID: split.Region, Epoch: r.Region.RegionEpoch, Term: r.Term}
-			if _, err := s.raft.SplitRegion(ctx, at, [][]byte{split.Key}); err != nil {
-				s.log.Info("load-based split failed", "region", split.Region, "err", err)
-				continue
-			}
-			s.log.Info("load-based split completed", "region", split.Region)
+		for _, split := range s.load.Splits(seconds, s.opts.demand.rates(seconds)) {
+			s.splitLedRegion(ctx, "load-based split", split.Region, [][]byte{split.Key})
+		}
+		if d, age := s.opts.demand, now.Sub(sampled); d != nil && (age >= alignSampleAge || age >= alignInterval && d.aligner.IsFull()) {
+			s.alignRegions(ctx, &d.aligner)
+			sampled = time.Now()
 		}
 	}
+}
+
+// alignRegions splits the regions that keep the node's commits from being colocated in several groups.
+func (s *Store) alignRegions(ctx context.Context, a *hotspot.Aligner) {
+	for region, keys := range a.Splits(func(id uint64) bool { return s.load.MaySplit() && s.leads(id) }) {
+		for i, key := range keys {
+			keys[i] = mvcc.EncodeKey(key)
+		}
+		s.splitLedRegion(ctx, "split for colocation", region, keys)
+	}
+}
+
+// splitLedRegion splits a region if this store leads it. A region with a single replica is not split, because no other store could
+// serve a part of it. It fails if the region has lost one of the keys since they were sampled.
+func (s *Store) splitLedRegion(ctx context.Context, what string, id uint64, keys [][]byte) {
+	r, ok := s.raft.Region(id)
+	if !ok || !r.IsLeader || len(r.Region.GetPeers()) < 2 {
+		return
+	}
+	if _, err := s.raft.SplitRegion(ctx, storage.Region{ID: id, Epoch: r.Region.RegionEpoch, Term: r.Term}, keys); err != nil {
+		s.log.Info(what+" failed", "region", id, "err", err)
+		return
+	}
+	s.log.Info(what+" completed", "region", id)
 }
 
 // leads reports whether this store has the leader of a region.

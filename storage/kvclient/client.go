@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"iter"
 	"log/slog"
 	"math/rand/v2"
 	"runtime"
@@ -60,8 +61,9 @@ type LocalStore struct {
 	LockAndRead func(context.Context, storage.KeyLock) (value []byte, ok bool)
 	// NoteMultiRegionCommit, if set, is called for each region of a commit that takes one phase if one store leads them all.
 	NoteMultiRegionCommit func(region uint64)
-	// NoteCommitRegions, if set, is called once for such a commit, with the ascending IDs of its regions.
-	NoteCommitRegions func(regions []uint64)
+	// NoteCommitRegions, if set, is called once for such a commit, with the ascending IDs of its regions. keys yields
+	// its keys in ascending order, each with the ID of its region. Both are valid only during the call.
+	NoteCommitRegions func(regions []uint64, keys iter.Seq2[uint64, []byte])
 }
 
 // TLSFiles are the paths of the client's certificate and key, and of the certificate of the cluster's authority.

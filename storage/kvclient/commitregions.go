@@ -2,6 +2,7 @@ package kvclient
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"time"
 )
@@ -32,7 +33,7 @@ func haveOneLeader(regions []*Region) bool {
 }
 
 // reportRegions passes the result of regionsForOnePhase to the local store, so that those regions can be colocated.
-func (cm *committer) reportRegions(regions []*Region) {
+func (cm *committer) reportRegions(regions []*Region, batches []itemBatch) {
 	local := &cm.c.opts.LocalStore
 	if len(regions) < 2 || !cm.opts.MultiRegionCommit || local.NoteCommitRegions == nil && local.NoteMultiRegionCommit == nil {
 		return
@@ -46,12 +47,25 @@ func (cm *committer) reportRegions(regions []*Region) {
 		return
 	}
 	if local.NoteCommitRegions != nil {
-		local.NoteCommitRegions(ids)
+		local.NoteCommitRegions(ids, keysOf(cm.buf, batches))
 		cm.c.refreshReplicas(regions)
 	}
 	if local.NoteMultiRegionCommit != nil {
 		for _, id := range ids {
 			local.NoteMultiRegionCommit(id)
+		}
+	}
+}
+
+// keysOf returns the keys of batches, each with the ID of its region.
+func keysOf(buf *buffer, batches []itemBatch) iter.Seq2[uint64, []byte] {
+	return func(yield func(uint64, []byte) bool) {
+		for _, b := range batches {
+			for _, item := range b.items {
+				if !yield(b.region.Meta.Id, buf.entries[item].key) {
+					return
+				}
+			}
 		}
 	}
 }

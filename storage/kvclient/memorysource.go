@@ -42,7 +42,7 @@ func (m memorySource) prewrite(ctx context.Context, cm *committer) error {
 	if err != nil {
 		return err
 	}
-	cm.reportRegions(regions)
+	cm.reportRegions(regions, batches)
 	cm.storeValidates = !cm.onePC && haveOneLeader(regions)
 	return cm.prewriteBatches(ctx, bo, cm.items, batches)
 }
