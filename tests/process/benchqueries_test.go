@@ -120,6 +120,8 @@ func testVerdicts(t *testing.T, p *process, db *sql.DB) {
 		{report.Aligned, "SELECT id FROM t WHERE city LIKE 'EV%'", ""},
 		{report.Ties, ids + "ORDER BY k LIMIT 1", "FROM (VALUES (2, 1), (1, 1)) t(id, k) ORDER BY k LIMIT 1"},
 		{report.Different, ids + "ORDER BY k LIMIT 1", "FROM (VALUES (7, 1), (1, 1)) t(id, k) ORDER BY k LIMIT 1"},
+		{report.Ties, "SELECT id % 3 + 1, 'é', 0.5 FROM t LIMIT 1", "FROM (VALUES (1, 'é', 0.5), (2, 'é', 0.5), (3, 'é', 0.5)) LIMIT 1"},
+		{report.Different, "SELECT id % 3 + 1 FROM t LIMIT 1", "FROM (VALUES (1), (3)) LIMIT 1"}, // only the timed row differs
 		{report.Different, ids + "ORDER BY id", ids + "ORDER BY id DESC"},
 		{report.Different, "SELECT s FROM kinds", "SELECT NULLIF(s, '') FROM kinds"},
 		{report.Failed, "SELECT hidden FROM t", ""},

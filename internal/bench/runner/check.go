@@ -159,27 +159,3 @@ func (r *Runner) repeatWith(ctx context.Context, p *pair, assignment, change str
 	}
 	return change, nil
 }
-
-// tied reports whether two answers differ only among rows that the query does not order. Their sort keys must be equal, and without
-// a LIMIT their rows too. The engines must agree when ties are broken in either direction, and the direction must matter.
-func (r *Runner) tied(ctx context.Context, p pair) (bool, error) {
-	columns, keys := len(p.got.Columns), p.ours.sortColumns(p.got.Columns)
-	_, limited := p.ours.beforeLimit()
-	if columns != len(p.want.Columns) || !r.equal(p.got.Project(keys), p.want.Project(keys), true) ||
-		!limited && !r.equal(p.got, p.want, false) {
-		return false, nil
-	}
-	var answers []*answer.Result
-	for _, direction := range []string{"ASC", "DESC"} {
-		got, _, err := r.server.query(ctx, p.ours.breakTies(columns, direction))
-		if err != nil {
-			return false, err
-		}
-		want, err := r.duck.query(ctx, p.theirs.breakTies(columns, direction))
-		if err != nil || !r.equal(got, want, true) {
-			return false, err
-		}
-		answers = append(answers, want)
-	}
-	return !r.equal(answers[0], answers[1], p.ours.ordered()), nil
-}
