@@ -14,8 +14,8 @@ import (
 )
 
 // This file aligns the boundaries of regions that are written together. A small table or index has the keys of all tenants in one
-// region, which every commit then needs, so that colocation can form only one group. Such a region is split where the commits on the
-// two sides use different other regions, its partners. Keys that say nothing about their partners are never split.
+// region, which every commit then needs, so that colocation can form only one group. Such a region is split where the commits on
+// the two sides use different other regions, its partners. Keys that say nothing about their partners are never split.
 const (
 	// alignCommits is the number of consecutive commits in a sample, and alignKeysMax bounds the keys that are examined in each.
 	alignCommits, alignKeysMax = 1024, 256

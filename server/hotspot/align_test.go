@@ -69,6 +69,7 @@ func TestSharedRegionIsSplitBetweenTenants(t *testing.T) {
 }
 
 func TestOtherRegionsAreNotAligned(t *testing.T) {
+	inTurn := func(_ *rand.Rand, commit int) int { return commit / 50 }
 	for seed := range uint64(200) {
 		require.Empty(t, alignedAt(seed, anyTenant, func(r *rand.Rand, _, _ int) [][]byte {
 			return [][]byte{indexKey(1, r.Int())}
@@ -76,7 +77,7 @@ func TestOtherRegionsAreNotAligned(t *testing.T) {
 		require.Empty(t, alignedAt(seed, anyTenant, func(r *rand.Rand, tenant, _ int) [][]byte {
 			return [][]byte{indexKey(1, tenant, r.Int()), indexKey(2, r.Int())}
 		}), "all commits would still share the second index")
-		require.Empty(t, alignedAt(seed, func(_ *rand.Rand, commit int) int { return commit / 50 }, func(_ *rand.Rand, _, commit int) [][]byte {
+		require.Empty(t, alignedAt(seed, inTurn, func(_ *rand.Rand, _, commit int) [][]byte {
 			return [][]byte{indexKey(1, commit)}
 		}), "a job that visits the tenants in turn, and appends")
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
-// TestSharedIndexIsSplit writes the rows of several tenants at all nodes. Their index begins in one region, and must not stay there.
+// TestSharedIndexIsSplit writes the rows of several tenants at all nodes. Their index must not stay in one region.
 func TestSharedIndexIsSplit(t *testing.T) {
 	parallel(t, light, 40)
 	c := deployment.Start(t, deployment.Recommended)

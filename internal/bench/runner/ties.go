@@ -12,8 +12,8 @@ import (
 )
 
 // tied reports whether two answers differ only among rows that the query does not order. Their sort keys must be equal, and without
-// a LIMIT their rows too. With one, each of the server's rows must be among those that the LIMIT chooses from. The engines must agree
-// when ties are broken in either direction, and the direction must matter.
+// a LIMIT their rows too. With one, each of the server's rows must be among those that the LIMIT chooses from. The engines must
+// agree when ties are broken in either direction, and the direction must matter.
 func (r *Runner) tied(ctx context.Context, p pair) (bool, error) {
 	columns, keys := len(p.got.Columns), p.ours.sortColumns(p.got.Columns)
 	_, limited := p.ours.beforeLimit()
@@ -42,8 +42,8 @@ func (r *Runner) tied(ctx context.Context, p pair) (bool, error) {
 	return r.areCandidates(ctx, p)
 }
 
-// areCandidates reports whether DuckDB's answer without the LIMIT has each of the server's rows. That answer may be large, so DuckDB
-// joins it with those rows on their text and small integers. The other columns are compared here.
+// areCandidates reports whether DuckDB's answer without the LIMIT has each of the server's rows. That answer may be large, so
+// DuckDB joins it with those rows on their text and small integers. The other columns are compared here.
 func (r *Runner) areCandidates(ctx context.Context, p pair) (bool, error) {
 	names, conditions, values := []string{}, []string{"true"}, make([]string, len(p.got.Rows))
 	var compared, theirs []int // columns of the server's rows, and of the join's
