@@ -14,7 +14,9 @@ type Demand struct {
 	// Member is the address of the node's placement driver, if it has one.
 	Member string `json:"member,omitempty"`
 	// CPU is the fraction of its processors that the node has used.
-	CPU     float64        `json:"cpu"`
+	CPU float64 `json:"cpu"`
+	// Queries counts its requests per second to all regions. Regions has only the busiest.
+	Queries float64        `json:"queries,omitempty"`
 	Regions []RegionDemand `json:"regions,omitempty"`
 	Commits CommitSample   `json:"commits,omitzero"`
 }
@@ -41,15 +43,18 @@ const (
 // use the counter of writes.
 func (r *Recorder) RecordCommit(region uint64) { r.region(region).write.queries.Add(1) }
 
-// Demand returns the traffic of the hottest regions since the last call, which was the given number of seconds ago. A Recorder is
+// Demand returns the requests and the hottest regions since the last call, which was the given number of seconds ago. A Recorder is
 // used either for this or for Report.
-func (r *Recorder) Demand(seconds float64) (out []RegionDemand) {
-	for _, e := range r.hottest(DemandMin*seconds, func(uint64) bool { return true }) {
+func (r *Recorder) Demand(seconds float64) (d Demand) {
+	list, all := r.hottest(DemandMin*seconds, func(uint64) bool { return true })
+	d.Queries = all.Read.Queries / seconds
+	for _, e := range list {
 		commits := e.Write.Queries
 		queries := max(e.Read.Queries, commits) // a one-phase commit is a request to only one of its regions
-		out = append(out, RegionDemand{e.id, float32(queries / seconds), float32(e.Read.Bytes / seconds), float32(commits / seconds)})
+		d.Regions = append(d.Regions,
+			RegionDemand{e.id, float32(queries / seconds), float32(e.Read.Bytes / seconds), float32(commits / seconds)})
 	}
-	return out
+	return d
 }
 
 // Attach returns a context whose outgoing gRPC calls carry d.

@@ -117,7 +117,8 @@ const (
 // Report returns the traffic since the last call, which was the given number of seconds ago. It includes only the hottest regions
 // for which leads returns true.
 func (r *Recorder) Report(seconds float64, leads func(region uint64) bool) (out []*pdpb.PeerStat) {
-	for _, e := range r.hottest(ReportMin*seconds, leads) {
+	list, _ := r.hottest(ReportMin*seconds, leads)
+	for _, e := range list {
 		out = append(out, e.Stat(e.id))
 	}
 	return out
@@ -129,12 +130,13 @@ type regionLoad struct {
 }
 
 // hottest returns the traffic since the last call of the regions that reach costMin and that keep accepts, hottest first.
-func (r *Recorder) hottest(costMin float64, keep func(region uint64) bool) (list []regionLoad) {
+// all is the traffic of all regions.
+func (r *Recorder) hottest(costMin float64, keep func(region uint64) bool) (list []regionLoad, all Load) {
 	r.mu.Lock()
 	for id, region := range r.regions {
 		now := region.load()
 		done := now.Add(region.reported, -1)
-		region.reported = now
+		region.reported, all = now, all.Add(done, 1)
 		if done.Cost() >= costMin {
 			list = append(list, regionLoad{id, done})
 		}
@@ -142,7 +144,7 @@ func (r *Recorder) hottest(costMin float64, keep func(region uint64) bool) (list
 	r.mu.Unlock()
 	list = slices.DeleteFunc(list, func(e regionLoad) bool { return !keep(e.id) })
 	slices.SortFunc(list, func(a, b regionLoad) int { return cmp.Or(cmp.Compare(b.Cost(), a.Cost()), cmp.Compare(a.id, b.id)) })
-	return list[:min(len(list), reportMax)]
+	return list[:min(len(list), reportMax)], all
 }
 
 // Rates returns the load per second of the regions that had any since the last call of Rates or Splits, which was the given number

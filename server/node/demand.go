@@ -60,10 +60,9 @@ func (m *demandMeter) attach(ctx context.Context) (context.Context, error) {
 		return nil, err
 	}
 	cpu := time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
-	d := hotspot.Demand{
-		Member: m.member, Regions: m.requests.Demand(elapsed.Seconds()), Commits: m.commits.Drain(elapsed.Seconds()),
-		CPU: (cpu - m.cpu).Seconds() / elapsed.Seconds() / float64(runtime.GOMAXPROCS(0)),
-	}
+	d := m.requests.Demand(elapsed.Seconds())
+	d.Member, d.Commits = m.member, m.commits.Drain(elapsed.Seconds())
+	d.CPU = (cpu - m.cpu).Seconds() / elapsed.Seconds() / float64(runtime.GOMAXPROCS(0))
 	m.reported, m.cpu = now, cpu
 	return d.Attach(ctx)
 }

@@ -27,11 +27,12 @@ type affinity struct {
 
 // nodeDemand holds the moving averages of one node's reports.
 type nodeDemand struct {
+	serving    bool // see IsServing
 	member     string
 	at         time.Time
 	cpu        float64
 	overloaded bool
-	queries    float64 // to all regions
+	queries    float64 // to the reported regions
 	dominant   int     // consecutive reports in which the node had the dominant share of the cluster's requests
 	regions    map[uint64]regionDemand
 }
@@ -106,7 +107,7 @@ func (a *Affinities) Dominant(now time.Time) (store uint64, member string) {
 func (a *Affinities) IsServing(now time.Time, loads *Loads) bool {
 	if a != nil {
 		for _, n := range a.nodes {
-			if n.queries >= servingQueries && now.Sub(n.at) < DisconnectAfter {
+			if n.serving && now.Sub(n.at) < DisconnectAfter {
 				return true
 			}
 		}
@@ -198,6 +199,7 @@ func (n *nodeDemand) update(now time.Time, d *hotspot.Demand) {
 		n.regions[r.ID] = regionDemand{flow, own.dominant}
 		n.queries += flow.Queries
 	}
+	n.serving = max(n.queries, d.Queries) >= servingQueries // nodes of 0.6 report only their busiest regions
 }
 
 // total returns the traffic of all clients to a region. Its leader sees all of it, but reports only hot regions.
