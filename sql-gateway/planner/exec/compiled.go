@@ -31,10 +31,10 @@ type Compiled struct {
 
 // compiledNode has the shared parts of one node. The first execution that needs one stores it.
 type compiledNode struct {
-	tree   atomic.Pointer[compiledTree]
-	joins  [2]atomic.Pointer[compiledTree] // the hash join of an index join: with its planned build side, and with the other
-	reader atomic.Pointer[compiledReader]
-	lookUp atomic.Pointer[compiledLookUp]
+	tree    atomic.Pointer[compiledTree]
+	joins   [2]atomic.Pointer[compiledTree]   // the hash join of an index join: with its planned build side, and with the other
+	readers [2]atomic.Pointer[compiledReader] // with the scan's filter, and without it
+	lookUp  atomic.Pointer[compiledLookUp]
 }
 
 // Compile returns the shared state for the executions of q; see Bind.
@@ -177,18 +177,24 @@ type compiledReader struct {
 }
 
 // shareDAG gives req the shared DAG for the columns cols of plan, which is a part of p. It leaves req unchanged if there is none.
-func (o *opener) shareDAG(req *ReadRequest, p *physical.Reader, plan physical.Node, cols []*scalar.Column) (err error) {
+func (o *opener) shareDAG(
+	req *ReadRequest, p *physical.Reader, plan physical.Node, cols []*scalar.Column, unfiltered bool,
+) (err error) {
 	c := o.compiled(p)
 	if c == nil || plan != p.Child || !slices.Equal(cols, p.Cols) {
 		return nil
 	}
-	r := c.reader.Load()
+	slot := &c.readers[0]
+	if unfiltered {
+		slot = &c.readers[1]
+	}
+	r := slot.Load()
 	if r == nil || r.prepared != nil &&
 		(r.settings != o.plan.Expr.Settings() || r.zoneOffset != o.zoneOffset() || r.asRead != o.asRead) {
-		if r, err = o.compileReader(p); err != nil {
+		if r, err = o.compileReader(p, unfiltered); err != nil {
 			return err
 		}
-		c.reader.Store(r)
+		slot.Store(r)
 	}
 	if r.prepared == nil {
 		return nil
@@ -198,7 +204,8 @@ func (o *opener) shareDAG(req *ReadRequest, p *physical.Reader, plan physical.No
 	}
 	req.DAG, req.Fields = req.Prepared.DAG(), r.fields
 	if invariants.Enabled {
-		if own, err := o.compileReader(p); err != nil || own.prepared == nil || !reflect.DeepEqual(own.prepared.DAG(), req.DAG) {
+		own, err := o.compileReader(p, unfiltered)
+		if err != nil || own.prepared == nil || !reflect.DeepEqual(own.prepared.DAG(), req.DAG) {
 			invariants.Failf("the shared DAG %v is not that of this execution (%v)", req.DAG, err)
 		}
 	}
@@ -221,9 +228,9 @@ func (o *opener) vary(r *compiledReader) (_ *distsql.Prepared, err error) {
 	return r.prepared.Vary(list), nil
 }
 
-func (o *opener) compileReader(p *physical.Reader) (*compiledReader, error) {
+func (o *opener) compileReader(p *physical.Reader, unfiltered bool) (*compiledReader, error) {
 	r := &compiledReader{settings: o.plan.Expr.Settings(), zoneOffset: o.zoneOffset(), asRead: o.asRead}
-	if len(p.Joins()) > 0 || p.Exchanges() != nil || hasEnforcedFilter(p.Child) {
+	if len(p.Joins()) > 0 || p.Exchanges() != nil {
 		return r, nil
 	}
 	var chain []physical.Node // above the scan
@@ -232,6 +239,9 @@ func (o *opener) compileReader(p *physical.Reader) (*compiledReader, error) {
 			return r, nil
 		}
 		chain = append(chain, node)
+	}
+	if unfiltered {
+		chain = chain[:len(chain)-1]
 	}
 	list, varying := []*tipb.Executor{o.scan(p.Scan)}, map[int]physical.Node{}
 	for _, node := range slices.Backward(chain) {

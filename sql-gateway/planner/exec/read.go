@@ -98,10 +98,11 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	if p.Order != nil {
 		req.KeepOrder, req.Desc = true, p.Order.Desc
 	}
-	if err := o.shareDAG(req, p, plan, cols); err != nil || req.DAG != nil {
+	unfiltered := exact && hasEnforcedFilter(plan) // a store seeks the first rows only if the limit is directly above the scan
+	if err := o.shareDAG(req, p, plan, cols, unfiltered); err != nil || req.DAG != nil {
 		return req, err
 	}
-	return req, o.addDAG(req, p, plan, cols, exact)
+	return req, o.addDAG(req, p, plan, cols, unfiltered)
 }
 
 func endsInLimit(plan physical.Node) bool {
@@ -112,15 +113,14 @@ func endsInLimit(plan physical.Node) bool {
 	return ok
 }
 
-// addDAG completes a request with a DAG of its own, and the rows of its receivers. exact is that of the request's ranges.
-func (o *opener) addDAG(req *ReadRequest, p *physical.Reader, plan physical.Node, cols []*scalar.Column, exact bool) error {
+// addDAG completes a request with a DAG of its own, and the rows of its receivers. unfiltered omits the scan's filter.
+func (o *opener) addDAG(req *ReadRequest, p *physical.Reader, plan physical.Node, cols []*scalar.Column, unfiltered bool) error {
 	list, err := o.pushed(plan)
 	if err != nil {
 		return err
 	}
 	req.DAG, req.Fields = o.dagRequest(list, placesOf(cols, plan)), physical.TypesOf(cols)
-	unfiltered := exact && hasEnforcedFilter(plan)
-	if unfiltered { // a store seeks the first rows only if the limit is directly above the scan
+	if unfiltered {
 		req.DAG.Executors = slices.Delete(list, 1, 2)
 	}
 	if req.Stats != nil {
