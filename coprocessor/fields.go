@@ -88,12 +88,12 @@ func checkOffsets(offsets []uint32, columns int) error {
 	return nil
 }
 
-// divPrecisionIncrement is the digits that a division adds; an absent field means MySQL's default.
+// divPrecisionIncrement returns the field of that name for an expr.Context. An absent one means MySQL's default.
 func divPrecisionIncrement(dag *tipb.DAGRequest) int {
 	if dag.DivPrecisionIncrement == nil {
 		return 4
 	}
-	return int(min(*dag.DivPrecisionIncrement, 30))
+	return expr.DivPrecision(int64(min(*dag.DivPrecisionIncrement, 30)))
 }
 
 // DecodeDAG reads an encoded request, within the bounds that an endpoint keeps.

@@ -238,7 +238,7 @@ func divideDecimal(f *frame, i int) error {
 	}
 	scale := f.out.scale
 	if f.expr.FieldType.Decimal < 0 { // the planner leaves it to div_precision_increment
-		scale = min(int(a.Scale)+f.ctx.divIncrement(), column.MaxScale)
+		scale = min(int(a.Scale)+f.ctx.DivIncrement(), column.MaxScale)
 	}
 	d, err := divide(a, b, scale)
 	if err != nil || !f.out.setDec(i, d) {

@@ -18,7 +18,7 @@ type Context struct {
 	Flags    uint64 // tipb.DAGRequest.flags: dag.Flag…
 	SQLMode  uint64 // tipb.DAGRequest.sql_mode bits: dag.Mode…
 	Location *time.Location
-	// DivPrecisionIncrement is for quotients whose field type has no scale; 0 means 4.
+	// DivPrecisionIncrement is for quotients whose field type has no scale; 0 means 4, and -1 none. See DivPrecision.
 	DivPrecisionIncrement int
 	MaxAllowedPacket      uint64
 	// GroupConcatMaxLen cuts the results of GROUP_CONCAT, in bytes; 0 does not.
@@ -128,13 +128,16 @@ func (c *Context) packet() int {
 	return int(c.MaxAllowedPacket)
 }
 
-// divIncrement is how many fraction digits a quotient has more than its dividend.
-func (c *Context) divIncrement() int {
-	if c.DivPrecisionIncrement <= 0 {
+// DivIncrement is how many fraction digits a quotient has more than its dividend. c may be nil.
+func (c *Context) DivIncrement() int {
+	if c == nil || c.DivPrecisionIncrement == 0 {
 		return 4
 	}
-	return min(c.DivPrecisionIncrement, column.MaxScale)
+	return min(max(c.DivPrecisionIncrement, 0), column.MaxScale)
 }
+
+// DivPrecision returns the Context.DivPrecisionIncrement for a value of div_precision_increment.
+func DivPrecision(digits int64) int { return int(cmp.Or(digits, -1)) }
 
 func (c *Context) zone() *time.Location {
 	if c.Location == nil {

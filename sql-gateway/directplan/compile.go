@@ -298,7 +298,7 @@ func (d defaults) exprContext(ctx context.Context) *expr.Context {
 			dag.FlagMySQLErrors,
 		SQLMode:               dag.ModeStrictTransTables | dag.ModeNoZeroInDate | dag.ModeNoZeroDate | dag.ModeErrorForDivisionByZero,
 		Location:              d.now.Location(),
-		DivPrecisionIncrement: int(vars.Int("div_precision_increment")),
+		DivPrecisionIncrement: expr.DivPrecision(vars.Int("div_precision_increment")),
 		MaxAllowedPacket:      uint64(vars.Int("max_allowed_packet")),
 		GroupConcatMaxLen:     uint64(vars.Int("max_allowed_packet")), // a plan cannot raise the default of 1,024 bytes
 		Warnings:              &expr.Warnings{Limit: warningsMax},

@@ -125,7 +125,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	e.expr = expr.Context{
 		Flags:   exprFlags(st.node, s.parser.mode, st.imports == nil && s.vars.Compatibility() == compat.MySQL) | dag.FlagMySQLErrors,
 		SQLMode: planner.ExprMode(s.parser.mode), Location: s.location,
-		DivPrecisionIncrement: int(s.vars.At(sysvar.DivPrecisionIncrement).Int),
+		DivPrecisionIncrement: expr.DivPrecision(s.vars.At(sysvar.DivPrecisionIncrement).Int),
 		MaxAllowedPacket:      uint64(s.vars.At(sysvar.MaxAllowedPacket).Int),
 		GroupConcatMaxLen:     uint64(s.vars.At(sysvar.GroupConcatMaxLen).Int),
 		Warnings:              &e.warnings,

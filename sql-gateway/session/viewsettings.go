@@ -43,7 +43,9 @@ func applyViewSettings(x *expr.Context, view *schema.Table) {
 	x.Flags &^= dag.FlagInInsert | dag.FlagInUpdateOrDelete | dag.FlagInLoadData
 	x.Flags |= exprFlags(nil, mode, false) | dag.FlagMySQLErrors
 	x.SQLMode, x.Location = planner.ExprMode(mode), sysvar.ZoneOrSystem(settings.Get("time_zone"))
-	x.DivPrecisionIncrement, _ = strconv.Atoi(settings.Get("div_precision_increment"))
+	if digits, err := strconv.ParseInt(settings.Get("div_precision_increment"), 10, 64); err == nil {
+		x.DivPrecisionIncrement = expr.DivPrecision(digits)
+	}
 	x.MaxAllowedPacket, _ = strconv.ParseUint(settings.Get("max_allowed_packet"), 10, 64)
 }
 

@@ -90,3 +90,19 @@ OK, 0 rows affected
 18446744073709551613
 OK, 1 rows affected
 OK, 1 rows affected
+
+# Quotients may have no more digits than their dividends.
+
+sql
+CREATE TABLE quotients (id INT PRIMARY KEY, d DECIMAL(10, 2), g INT);
+INSERT INTO quotients VALUES (1, 10.00, 2), (2, 5.55, 3);
+SET div_precision_increment = 0;
+SELECT 7 / 2, d / 7, g / 3 FROM quotients ORDER BY id;
+SELECT AVG(g), AVG(d), SUM(d / g) FROM quotients WHERE id / g = 0;
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+3	1.43	0
+3	0.79	1
+2	7.78	6.85

@@ -800,9 +800,8 @@ func (o *opener) dagRequest(list []*tipb.Executor, offsets []uint32) *tipb.DAGRe
 	if c.Location != nil {
 		dag.TimeZoneName, dag.TimeZoneOffset = c.Location.String(), o.zoneOffset()
 	}
-	if c.DivPrecisionIncrement > 0 {
-		n := uint32(c.DivPrecisionIncrement)
-		dag.DivPrecisionIncrement = &n
+	if c.DivPrecisionIncrement != 0 {
+		dag.DivPrecisionIncrement = new(uint32(c.DivIncrement()))
 	}
 	if c.MaxAllowedPacket > 0 {
 		dag.MaxAllowedPacket = new(c.MaxAllowedPacket)

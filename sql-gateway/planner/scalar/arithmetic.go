@@ -176,12 +176,7 @@ func (b *Builder) bothAs(l, r *Expr, et EvalType) (_, _ *Expr, err error) {
 }
 
 // DivIncrement is by how many digits a quotient is longer than what is divided.
-func (b *Builder) DivIncrement() int {
-	if b.Ctx.Expr != nil && b.Ctx.Expr.DivPrecisionIncrement > 0 {
-		return b.Ctx.Expr.DivPrecisionIncrement
-	}
-	return 4
-}
+func (b *Builder) DivIncrement() int { return b.Ctx.Expr.DivIncrement() }
 
 func (b *Builder) divide(l, r *Expr) (*Expr, error) {
 	et := arithClass(l, r)
