@@ -33,8 +33,8 @@ const (
 	inseparable = 0.75
 	// A region stays in its cluster while it shares keptMembership of its commits with the other members.
 	keptMembership = 0.25
-	// Clusters with a cohesion below looseCohesion may be united.
-	looseCohesion = 0.5
+	// Clusters with a cohesion below looseCohesion may be united. On three stores, that pays up to 1 - 2/distributedCost.
+	looseCohesion = 0.6
 	// A cluster is a group from groupCohesion and groupRate commits a second. The regions of others are balanced one by one.
 	groupCohesion, groupRate = 0.25, 0.5
 	// hysteresis is the factor by which other thresholds give way to the previous decision.

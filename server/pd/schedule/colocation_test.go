@@ -402,3 +402,11 @@ func TestColocationAtScale(t *testing.T) {
 	}
 	assert.Less(t, w.added+w.transfers, n/20)
 }
+
+// Nearly half of TPC-C's transactions also append to one table. On three nodes, one group costs less than their second phase.
+func TestOftenCrossingTenantsAreUnited(t *testing.T) {
+	w := newCommitWorkload(newModel(t, 1), 3, 9, 9, 9)
+	w.crossing = 0.5
+	w.run(5 * time.Minute)
+	assert.Greater(t, w.outcome().onePhase, 0.99)
+}
