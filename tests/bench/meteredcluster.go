@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/scree-db/scree/server/pd/colocate"
 )
 
 // This file measures what the transactions of one cluster cost, for -capacity.
@@ -144,10 +146,12 @@ func (r *meteredCluster) saturate(ctx context.Context, w *tenantWorkload, length
 	return float64(done.Load()), err
 }
 
-// settle repeats a short run of a workload until the regions have followed it, and stay where they are.
+// settle repeats a short run of a workload until the regions have followed it, and stay where they are. After a
+// split, the placement driver still has older samples for the length of its window.
 func (r *meteredCluster) settle(ctx context.Context, run func(length time.Duration) error) error {
-	const step, first, most = 12 * time.Second, 30 * time.Second, 4 * time.Minute
+	const step, first, most = 12 * time.Second, 70 * time.Second, 6 * time.Minute
 	var last []ctlRow
+	var split time.Time
 	for begin := time.Now(); time.Since(begin) < most; {
 		if err := run(step); err != nil {
 			return err
@@ -156,7 +160,10 @@ func (r *meteredCluster) settle(ctx context.Context, run func(length time.Durati
 		if err != nil {
 			return err
 		}
-		if slices.Equal(regions, last) && time.Since(begin) > first {
+		if last != nil && len(regions) > len(last) {
+			split = time.Now()
+		}
+		if slices.Equal(regions, last) && time.Since(begin) > first && time.Since(split) > colocate.WindowLength+step {
 			log.Printf("%d nodes: the regions have settled after %.0f s", r.s.cluster.stores(), (time.Since(begin) - step).Seconds())
 			return nil
 		}

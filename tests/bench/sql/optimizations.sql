@@ -512,8 +512,8 @@ SELECT MAX(m) FROM (SELECT MEDIAN(l_extendedprice) AS m FROM lineitem GROUP BY l
 SELECT l_extendedprice FROM lineitem ORDER BY l_partkey, l_shipdate, l_extendedprice LIMIT 1 OFFSET 100000;
 
 -- [exchange_stages production busiest]
-SELECT MAX(r) FROM (SELECT RANK() OVER (PARTITION BY l_partkey ORDER BY total) AS r
-  FROM (SELECT l_partkey, SUM(l_extendedprice) AS total FROM lineitem GROUP BY l_partkey, l_shipdate) g) t;
+SELECT s_nationkey, COUNT(*), SUM(a.l_quantity) FROM lineitem a JOIN lineitem b ON a.l_partkey = b.l_partkey AND a.l_shipmode = b.l_shipmode
+  JOIN supplier ON s_suppkey = a.l_suppkey + b.l_linenumber GROUP BY 1 ORDER BY 1;
 
 -- [exchange_runtime_filter production busiest]
 SET tidb_broadcast_join_threshold_count = 100000;
@@ -522,8 +522,8 @@ SELECT COUNT(*) FROM lineitem a JOIN lineitem b ON a.l_partkey = b.l_partkey AND
   WHERE a.l_suppkey < 400;
 
 -- [exchange_elimination production busiest]
-SELECT MAX(a + b), MAX(l_comment) FROM (SELECT l_comment, RANK() OVER (PARTITION BY l_partkey ORDER BY l_shipdate) AS a,
-  RANK() OVER (PARTITION BY l_partkey ORDER BY l_extendedprice) AS b FROM lineitem) t;
+SELECT MAX(n) FROM (SELECT COUNT(DISTINCT a.l_suppkey + b.l_suppkey) AS n FROM lineitem a
+  JOIN lineitem b ON a.l_partkey = b.l_partkey AND a.l_quantity > b.l_quantity + 20 GROUP BY a.l_partkey) t;
 
 -- [range_exchange production busiest]
 SELECT COUNT(*) FROM lineitem a JOIN lineitem b ON a.l_orderkey = b.l_orderkey AND a.l_shipdate > b.l_receiptdate;
