@@ -6,7 +6,7 @@
 //
 //  1. Agglomerative clustering merges strongly connected regions, up to a bound on size and load. Many clusters of moderate load
 //     can be spread evenly over the stores.
-//  2. A workload without such structure leaves clusters that share most of their commits with others. Those are united if one
+//  2. A workload without such structure leaves clusters that share many of their commits with others. Those are united if one
 //     store that commits in one phase would be less busy than several that commit in two.
 //
 // Each run starts from single regions, so groups follow splits and changes of the workload. It first rebuilds the previous

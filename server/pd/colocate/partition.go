@@ -33,8 +33,8 @@ const (
 	inseparable = 0.75
 	// A region stays in its cluster while it shares keptMembership of its commits with the other members.
 	keptMembership = 0.25
-	// Clusters with a cohesion below looseCohesion may be united. On three stores, that pays up to 1 - 2/distributedCost.
-	looseCohesion = 0.6
+	// Clusters with a cohesion below looseCohesion may be united without the others that they are connected to.
+	looseCohesion = 0.5
 	// A cluster is a group from groupCohesion and groupRate commits a second. The regions of others are balanced one by one.
 	groupCohesion, groupRate = 0.25, 0.5
 	// hysteresis is the factor by which other thresholds give way to the previous decision.
@@ -90,7 +90,7 @@ func (g *Graph) Partition(stores int, previous Partition) Partition {
 			out.origins[g.Regions[v].ID] = origin{cluster: i + 1}
 		}
 	}
-	united := p.uniteLoose()
+	united := p.unite()
 	for _, a := range slices.Backward(p.live()) {
 		if p.isGroup(a) {
 			out.add(g, a, united[a], previous)
@@ -192,16 +192,19 @@ func (p partitioner) mayMerge(a *cluster, l link, coupling float64) bool {
 		(a.load+l.to.load <= bound || l.rate >= inseparable*max(a.touching, l.to.touching))
 }
 
-// uniteLoose is the second step. It returns the clusters that it has formed.
-func (p partitioner) uniteLoose() map[*cluster]bool {
+// unite is the second step. It tries each connected component whole, and then its loose clusters. It returns the clusters that it
+// has formed.
+func (p partitioner) unite() map[*cluster]bool {
 	united := make(map[*cluster]bool)
 	isLoose := func(a *cluster) bool { return p.internal(a).rate < looseCohesion*leeway(a.origin.united)*a.commits }
-	for _, component := range p.components(isLoose) {
-		if len(component) > 1 && p.paysToUnite(component) {
-			for _, a := range component[1:] {
-				p.merge(a, component[0])
+	for _, include := range []func(*cluster) bool{func(*cluster) bool { return true }, isLoose} {
+		for _, component := range p.components(include) {
+			if len(component) > 1 && p.paysToUnite(component) {
+				for _, a := range component[1:] {
+					p.merge(a, component[0])
+				}
+				united[component[0]] = true
 			}
-			united[component[0]] = true
 		}
 	}
 	return united
