@@ -14,8 +14,8 @@ const (
 	// loadSplitInterval is how often regions are checked for load-based splits.
 	loadSplitInterval = time.Second
 	// A complete sample of commits is examined after alignInterval. An incomplete one is discarded after alignSampleAge, because so
-	// light a workload needs no alignment.
-	alignInterval, alignSampleAge = 10 * time.Second, 2 * time.Minute
+	// light a workload is not colocated either.
+	alignInterval, alignSampleAge = 10 * time.Second, 10 * time.Minute
 )
 
 // splitHotRegions performs load-based splits until ctx is done. The placement driver then spreads the resulting regions over the

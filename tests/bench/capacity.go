@@ -30,6 +30,8 @@ const (
 	maxNodes = 10 // whose ports fit in one offset
 	// terminalsPerWarehouse is the same for all sizes of the cluster, because it determines the conflicts.
 	terminalsPerWarehouse = 4
+	// Groups have begun to move after groupTime. On shared cores, nodes need splitTime for the commits by which they split an index.
+	groupTime, splitTime = 30 * time.Second, 5 * time.Minute
 )
 
 // capacityOptions are the flags of -capacity and -resize.
@@ -55,6 +57,7 @@ type capacitySuite struct {
 	workloads   []capacityWorkload
 	database    string // if not oltp
 	hasControl  bool
+	warmUp      time.Duration // if not groupTime
 }
 
 func tenantSuite(write *tenantWorkload, others ...*tenantWorkload) capacitySuite {
@@ -85,7 +88,7 @@ func tpccSuite(o *options) capacitySuite {
 		return result.transactions, err
 	}
 	check := func(ctx context.Context, c *meteredCluster) error { return checkTPCC(ctx, o, c.s.cluster, warehouses) }
-	return capacitySuite{load: load, check: check, workloads: []capacityWorkload{{"tpcc", run}}}
+	return capacitySuite{load: load, check: check, workloads: []capacityWorkload{{"tpcc", run}}, warmUp: splitTime}
 }
 
 // tpchSuite runs all queries once at each node, one at a time, and compares every answer with the first.
@@ -204,7 +207,10 @@ func (r *capacityRun) compare(ctx context.Context, suite capacitySuite, small []
 	all := append(slices.Clone(small), large)
 	for _, step := range []func(c *meteredCluster) error{
 		func(c *meteredCluster) error {
-			return c.settle(ctx, func(length time.Duration) error { _, err := suite.workloads[0].run(ctx, c, length); return err })
+			return c.settle(ctx, cmp.Or(suite.warmUp, groupTime), func(length time.Duration) error {
+				_, err := suite.workloads[0].run(ctx, c, length)
+				return err
+			})
 		},
 		func(c *meteredCluster) error { return c.s.cluster.awaitColumns(ctx) },
 		func(c *meteredCluster) error { return c.measureIdle(ctx) },

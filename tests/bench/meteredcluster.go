@@ -146,10 +146,10 @@ func (r *meteredCluster) saturate(ctx context.Context, w *tenantWorkload, length
 	return float64(done.Load()), err
 }
 
-// settle repeats a short run of a workload until the regions have followed it, and stay where they are. After a
+// settle repeats a short run of a workload until the regions have followed it, and stay where they are, for at least first. After a
 // split, the placement driver still has older samples for the length of its window.
-func (r *meteredCluster) settle(ctx context.Context, run func(length time.Duration) error) error {
-	const step, first, most = 12 * time.Second, 70 * time.Second, 6 * time.Minute
+func (r *meteredCluster) settle(ctx context.Context, first time.Duration, run func(length time.Duration) error) error {
+	const step, most = 12 * time.Second, 6 * time.Minute
 	var last []ctlRow
 	var split time.Time
 	for begin := time.Now(); time.Since(begin) < most; {
