@@ -32,7 +32,8 @@ var reusedQueries = []string{
 	"SELECT id, RAND(7) FROM t WHERE id BETWEEN ? AND ? ORDER BY id",                          // it has state
 	"SELECT id FROM t WHERE id > ? AND k + n > ? ORDER BY id LIMIT 4",                         // a parameter in a filter
 	"SELECT id + ? FROM t WHERE id < ? ORDER BY id DESC LIMIT 4",                              // and in the result
-	"SELECT id FROM t WHERE k = ? AND id > ? / 4 ORDER BY id LIMIT 2",                         // the key range may or may not imply the filter
+	// The key range may or may not imply the filter.
+	"SELECT id FROM t WHERE k = ? AND id > ? / 4 ORDER BY id LIMIT 2",
 	"SELECT k FROM t WHERE k BETWEEN ? AND ? ORDER BY k DESC LIMIT 3",
 	// Parameters below an aggregation, in an aggregate, in a pattern and in a join.
 	"SELECT COUNT(*), SUM(n) FROM t FORCE INDEX (k) WHERE k > ? AND n + id < ?",
