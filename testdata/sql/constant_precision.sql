@@ -99,6 +99,7 @@ INSERT INTO quotients VALUES (1, 10.00, 2), (2, 5.55, 3);
 SET div_precision_increment = 0;
 SELECT 7 / 2, d / 7, g / 3 FROM quotients ORDER BY id;
 SELECT AVG(g), AVG(d), SUM(d / g) FROM quotients WHERE id / g = 0;
+SET div_precision_increment = DEFAULT;
 ----
 OK, 0 rows affected
 OK, 2 rows affected
@@ -106,3 +107,4 @@ OK, 0 rows affected
 3	1.43	0
 3	0.79	1
 2	7.78	6.85
+OK, 0 rows affected
