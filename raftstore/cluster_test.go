@@ -336,7 +336,8 @@ func (c *cluster) peersAgree(region uint64, key, value string) {
 	for id, m := range c.live {
 		c.eventually(fmt.Sprintf("store %d has %s", id, key), func() bool {
 			v, err := m.data.Get(storage.CFWrite, []byte(key))
-			return err == nil && string(v) == value
+			// The data of a snapshot is visible before its installation ends. Until then, the peer refuses leadership.
+			return err == nil && string(v) == value && !m.store.IsInstallingSnapshot(region)
 		})
 	}
 }

@@ -16,3 +16,9 @@ func IsLazy(s storage.Snapshot) bool {
 
 // KnowsFull tells whether a store has heard that another's disk is full.
 func KnowsFull(s *Store, store uint64) bool { return s.health.usageOf(store) != 0 }
+
+// IsInstallingSnapshot reports whether the store is replacing the data of a region.
+func (s *Store) IsInstallingSnapshot(region uint64) bool {
+	p := s.regions.get(region)
+	return p != nil && p.replacing.Load()
+}
