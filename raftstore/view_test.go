@@ -66,6 +66,7 @@ func TestLazySnapshotIsOfOneLeadership(t *testing.T) {
 	c := replicated(t, raftstore.Config{ElectionTicks: 6000}) // a lease of half a minute
 	leader := c.awaitLeader(1)
 	c.write(1, put("k", "1"))
+	c.peersAgree(1, "k", "1")
 	require.Equal(t, "1", c.read(1, "k"))
 	snap = lazy(t, leader)
 	r, _ := leader.store.Region(1)
