@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/cockroachdb/crlib/crbytes"
+
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/invariants"
 )
@@ -171,7 +173,8 @@ func possibleCuts(keys []writtenKey) (cuts []cut) {
 		left[half(k)]++
 		share, next := float64(i+1)/n, keys[i+1].key
 		mixing := parted / (2 * share * (1 - share) * weight)
-		if common := commonPrefix(k.key, next); common < len(next) && mixing <= mixingMax && isBalanced(0) && isBalanced(1) {
+		common := crbytes.CommonPrefix(k.key, next)
+		if common < len(next) && mixing <= mixingMax && isBalanced(0) && isBalanced(1) {
 			cuts = append(cuts, cut{i + 1, common, mixing})
 		}
 	}
@@ -196,11 +199,4 @@ func repeatedPartners(keys []writtenKey) (partners map[uint64]*partner, weight f
 		}
 	}
 	return partners, weight
-}
-
-func commonPrefix(a, b []byte) (n int) {
-	for n < min(len(a), len(b)) && a[n] == b[n] {
-		n++
-	}
-	return n
 }
