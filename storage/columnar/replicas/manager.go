@@ -115,10 +115,10 @@ func Start(o Options, host Host) *Manager {
 		o.Resume = func(context.Context) {}
 	}
 	m := &Manager{opts: o, host: host, store: o.Store, spaces: map[KeySpace]*spaceState{}, parts: map[partID]*part{}}
-	for _, info := range m.store.Segments(nil, nil) { // an earlier process may have scanned them until it ended
+	// They count as unscanned until the next scan. Otherwise every restart would make transactions pay for merges.
+	for _, info := range m.store.Segments(nil, nil) {
 		if space, ok := SpaceAt(info.Start); ok && !info.Small {
 			s := m.addColumns(space, info.Columns, true)
-			s.scannedElsewhere = host.Now()
 			for _, index := range info.Indexes {
 				m.addIndexes(s, index.VectorIndex)
 			}
