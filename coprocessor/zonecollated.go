@@ -3,6 +3,7 @@ package coprocessor
 import (
 	"bytes"
 
+	"github.com/cockroachdb/crlib/crbytes"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/value"
@@ -21,7 +22,7 @@ type collatedZones struct {
 func (c *collatedZones) test(coll value.Collator, op tipb.ScalarFuncSig, constant []byte) func(columnar.Zone) bool {
 	key := coll.AppendKey(nil, constant)
 	return func(zone columnar.Zone) bool {
-		text := commonPrefix(zone.Min.Bytes, zone.Max.Bytes)
+		text := zone.Min.Bytes[:crbytes.CommonPrefix(zone.Min.Bytes, zone.Max.Bytes)]
 		if !zone.Bounded || len(text) == 0 {
 			return zone.Nulls < zone.Rows
 		}
@@ -38,12 +39,4 @@ func (c *collatedZones) test(coll value.Collator, op tipb.ScalarFuncSig, constan
 		}
 		return !allGreater && !allLess
 	}
-}
-
-func commonPrefix(a, b []byte) []byte {
-	n := 0
-	for n < min(len(a), len(b)) && a[n] == b[n] {
-		n++
-	}
-	return a[:n]
 }

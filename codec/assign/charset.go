@@ -1,6 +1,7 @@
 package assign
 
 import (
+	"github.com/cockroachdb/crlib/crbytes"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/charset"
@@ -60,12 +61,5 @@ func (c *Converter) checkCharacters(f *Target, s []byte) ([]byte, error) {
 	}
 	code, _ := set.AppendEncoded(nil, s)
 	text, _ := set.AppendDecoded(nil, code)
-	return text, c.ReportInvalidString(f, s[sharedPrefix(s, text):])
-}
-
-func sharedPrefix(a, b []byte) (n int) {
-	for n < len(a) && n < len(b) && a[n] == b[n] {
-		n++
-	}
-	return n
+	return text, c.ReportInvalidString(f, s[crbytes.CommonPrefix(s, text):])
 }

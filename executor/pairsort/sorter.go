@@ -19,6 +19,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/cockroachdb/crlib/crbytes"
+
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
 )
@@ -210,18 +212,11 @@ func (r *run) add(key, value []byte, unique bool) {
 	} else {
 		first := r.key(r.refs[0])
 		if r.common = min(r.common, len(key)); !bytes.Equal(first[:r.common], key[:r.common]) {
-			r.common = commonPrefix(first[:r.common], key)
+			r.common = crbytes.CommonPrefix(first[:r.common], key)
 		}
 		r.sorted = r.sorted && bytes.Compare(r.key(r.last), key) <= 0
 	}
 	r.refs, r.last = append(r.refs, at), at
-}
-
-func commonPrefix(a, b []byte) (n int) {
-	for n < len(a) && n < len(b) && a[n] == b[n] {
-		n++
-	}
-	return n
 }
 
 func (r *run) key(at ref) []byte {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/cockroachdb/crlib/crbytes"
 )
 
 // rangeInvalidations records the key spans that changed without the version cache seeing the individual keys: ingested tables and
@@ -101,7 +103,7 @@ func mergeInvalidations(list []*rangeInvalidation) []*rangeInvalidation {
 	for len(list) > maxInvalidations {
 		at, most := 0, -1
 		for i := range list[1:] {
-			if n := commonPrefix(list[i].lower, list[i+1].upper); n > most {
+			if n := crbytes.CommonPrefix(list[i].lower, list[i+1].upper); n > most {
 				at, most = i, n
 			}
 		}
@@ -110,11 +112,4 @@ func mergeInvalidations(list []*rangeInvalidation) []*rangeInvalidation {
 		list = slices.Replace(list, at, at+2, joined)
 	}
 	return list
-}
-
-func commonPrefix(a, b []byte) (n int) {
-	for n < len(a) && n < len(b) && a[n] == b[n] {
-		n++
-	}
-	return n
 }
