@@ -46,7 +46,8 @@ RACE      = -race -tags pebblegozstd -gcflags='all=-dwarf=false -l'
 SIM       = $(GO) test -count 1 -timeout 24h -run '$(TESTS)' $(if $(SEED),-v)
 DUCKDB   ?= bin/.duckdb/bin/duckdb
 ANALYTICS = bin/bench -analytics -scale 1 -runs 3 -duckdb $(DUCKDB) -reports bin/reports
-OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 20s -rounds 3
+OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 5s -rounds 3
+PUBLISH   = -publish docs/reference/performance.md -section
 # The tests of tests/judge whose oracle is MySQL 8.4.
 OF_MODE   = TestSources|TestVariablesOfLoadData|TestMySQLMode
 COVER     = $(GO) test -count 1 -timeout 1h -coverpkg ./sql-gateway/planner/bind,./sql-gateway/planner/scalar,./sql-gateway/exec/...,./sql-gateway/session -coverprofile
@@ -218,27 +219,26 @@ bench-analytics: release bin/bench duckdb ## the analytical sets beside DuckDB; 
 	if $(MAKE) debian; then $(ANALYTICS) -set debian && $(ANALYTICS) -set languages; fi
 	bin/bench -reports bin/reports -publish docs/reference/performance.md
 
-bench: release tools bin/bench ## the benchmarks of docs/reference/performance.md, beside DuckDB and the other peers that are installed
-	bin/bench $(OLTP)
-	bin/bench $(OLTP) -topology nodes -spread -split -workloads 'point_select|read_only|write_only|tpcc|serializable'
-	bin/bench $(OLTP) -topology nodes -spread -split -delay 1ms -workloads 'write_only|tpcc' -connections 8
-	bin/bench $(OLTP) -topology nodes -spread -workloads write_only
-	bin/bench $(OLTP) -topology production
-	bin/bench -statements -time 1s -rounds 3
-	bin/bench -beyond-memory 2000000
-	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8 -time 5s -rounds 3
-	bin/bench -log-bin
-	bin/bench -bulk 200000 -topology nodes
-	bin/bench -views 3000000,30000000 -topology production
-	$(GO) test -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
+bench: release tools bin/bench ## Scree beside MariaDB, Galera and DuckDB; rewrites the tables and the chart of performance.md
+	bin/bench $(OLTP) $(PUBLISH) one-process
+	bin/bench $(OLTP) -topology nodes -spread -split $(PUBLISH) nodes
+	bin/bench $(OLTP) -topology nodes -spread -split -delay 1ms -workloads 'write_only|tpcc' -connections 8 $(PUBLISH) distant-nodes
+	bin/bench $(OLTP) -topology production -connections 8 $(PUBLISH) separate-roles
+	bin/bench -statements -time 1s -rounds 3 $(PUBLISH) statements
+	bin/bench -beyond-memory 2000000 $(PUBLISH) beyond-memory
+	bin/bench -bulk 200000 -topology nodes $(PUBLISH) bulk
 	$(MAKE) bench-analytics
 
 bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about three hours
 	GOGC=100 $(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./internal/simd ./storage/... ./raftstore/... ./coprocessor/...
 	GOGC=100 $(GO) test -run '^$$' -bench 'RowLeaf|ColumnLeaf|Overwritten|Cancel' -benchtime 10x ./tests/bench
 	$(GO) run ./tests/bench/kv
-	bin/bench -scale 1
 	bin/bench -oltp
+	bin/bench $(OLTP) -topology nodes -spread -workloads 'write_only|serializable'
+	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8 -time 5s -rounds 3
+	bin/bench -log-bin
+	bin/bench -views 3000000,30000000 -topology production
+	$(GO) test -vet=off -count 1 -parallel 1 -v -run 'TestFaults$$|TestRollingRestart$$' ./tests/process
 	bin/bench -bulk 1000000
 	bin/bench -bulk 1000000 -topology production
 	-$(MAKE) -k duckdb duckdb-driver

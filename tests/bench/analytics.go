@@ -52,7 +52,7 @@ func (o *analyticsOptions) register(fs *flag.FlagSet) {
 	fs.StringVar(&o.duckdb, "duckdb", "bin/.duckdb/bin/duckdb", "DuckDB's program for -analytics, from `make duckdb`; empty: none")
 	fs.StringVar(&o.duckdbDriver, "duckdb-driver", "bin/duckdb-driver", "DuckDB for -changing, from `make duckdb-driver`; empty: none")
 	fs.StringVar(&o.reports, "reports", "", "directory for the JSON and HTML reports of -analytics")
-	fs.StringVar(&o.publish, "publish", "", "write the figures of -optimizations, or those of -reports and a chart, to this page")
+	fs.StringVar(&o.publish, "publish", "", "page that gets the figures of -optimizations, of -section, or of -reports with a chart")
 	fs.StringVar(&o.dir, "dir", "", "directory that keeps the data of -analytics and -mixed for the next run; empty at first")
 	fs.StringVar(&o.config, "config", "", "configuration file for Scree in -analytics, -mixed, -changing and -ch")
 }

@@ -147,8 +147,8 @@ func (p *chPhase) parse(out []byte) error {
 	if p.writers == 0 {
 		return nil
 	}
-	var count, p50, p95 float64
-	err := find(tpccResult, out, &count, &p.newOrders, &p50, &p95, &p.latency)
+	var count float64
+	err := find(tpccResult, out, &count, &p.newOrders, &p.latency)
 	p.newOrders /= 60
 	return err
 }

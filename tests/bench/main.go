@@ -1,13 +1,6 @@
-// Command bench measures Scree and MariaDB side by side on the same rows and machine and prints a table in Markdown:
-// start, idle, bulk load, the 22 queries of TPC-H; with -oltp, sysbench and TPC-C. With -analytics it compares these and other sets of queries with
-// DuckDB, with -mixed it runs TPC-H while TPC-C runs. With -changing it measures queries over rows that are being changed, with -ch
-// the CH-benCHmark, with -scaleout the work of each process of a cluster, with -bulk large transactions, with -shapes
-// how the cost of statements grows with size and history, with -soak whether it stays the same for an hour, with -vector
-// nearest-neighbour search beside pgvector, with -beyond-memory transactions on more data than fits in memory, with
-// -optimizations what each optimization gains, with -capacity what more nodes give, with -resize latencies while nodes are added and
-// removed, with -statements the CPU time of small statements. `make bench` runs it;
-// docs/reference/performance.md keeps the figures of a named machine.
-// MariaDB (Debian: mariadb-server) and DuckDB (`make duckdb`) are left out if they are not installed.
+// Command bench measures Scree beside MariaDB, Galera, DuckDB and pgvector, and prints tables in Markdown. One flag selects the
+// benchmark, such as -oltp or -analytics; -help lists them. A peer is left out if it is not installed. `make bench` writes the
+// tables to docs/reference/performance.md.
 package main
 
 import (
@@ -16,14 +9,14 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"log"
 	"os"
-	"path/filepath"
+	"strings"
 	"time"
 
 	_ "github.com/go-sql-driver/mysql"
 
-	"github.com/scree-db/scree/internal/bench/sets"
 	"github.com/scree-db/scree/internal/tpch"
 )
 
@@ -33,7 +26,7 @@ type options struct {
 	scale                   tpch.Scale
 	runs                    int
 	limit                   time.Duration
-	inserts                 bool
+	section                 string // of the page of -publish
 	oltp                    oltpOptions
 	analytics               analyticsOptions
 	changing                changingOptions
@@ -56,11 +49,11 @@ func main() {
 	var o options
 	flag.StringVar(&o.scree, "scree", "bin/scree", "binary to measure")
 	flag.StringVar(&o.mariadbd, "mariadbd", "mariadbd", "the peer; empty: none")
-	flag.StringVar(&o.goTPC, "go-tpc", "bin/go-tpc", "load generator for -inserts, -oltp, -mixed and -ch")
+	flag.StringVar(&o.goTPC, "go-tpc", "bin/go-tpc", "load generator for -oltp, -mixed and -ch")
 	scale := flag.String("scale", "0.1", "TPC-H scale factor")
 	flag.IntVar(&o.runs, "runs", 2, "runs of each query, of which the fastest counts")
-	flag.DurationVar(&o.limit, "limit", time.Minute, "a query that takes longer is given up and counts as this long")
-	flag.BoolVar(&o.inserts, "inserts", false, "also load scale 1 by go-tpc's INSERT statements")
+	flag.DurationVar(&o.limit, "limit", time.Minute, "for -shapes and -optimizations: a statement that takes longer is given up")
+	flag.StringVar(&o.section, "section", "", "with -publish: the marked section that gets the first table of the output")
 	flag.BoolVar(&o.ch, "ch", false, "run the CH-benCHmark: transactions and queries over the same tables, alone and together")
 	flag.IntVar(&o.bulkRows, "bulk", 0, "run large transactions of this many rows, and the statements after them")
 	flag.BoolVar(&o.shapes, "shapes", false, "measure single operations at the sizes N and 10N")
@@ -101,6 +94,9 @@ func main() {
 	if o.oltp.delay > 0 && (o.topology != nodes || !o.oltp.enabled) {
 		log.Fatal("-delay needs -oltp -topology nodes")
 	}
+	if o.section != "" && o.analytics.publish == "" {
+		log.Fatal("-section needs -publish")
+	}
 	if err := run(context.Background(), &o); err != nil {
 		log.Fatal(err)
 	}
@@ -118,123 +114,59 @@ func run(ctx context.Context, o *options) error {
 	} else if err := claimDir(dir); err != nil {
 		return err
 	}
+	if o.section == "" {
+		return measure(ctx, o, os.Stdout, dir)
+	}
+	var output strings.Builder
+	if err := measure(ctx, o, io.MultiWriter(os.Stdout, &output), dir); err != nil {
+		return err
+	}
+	return publishTable(o.analytics.publish, o.section, output.String())
+}
+
+// measure runs the benchmark that the flags select.
+func measure(ctx context.Context, o *options, w io.Writer, dir string) error {
 	switch {
 	case o.optimizations:
-		return measureOptimizations(ctx, o, os.Stdout, dir)
-	case o.analytics.publish != "":
+		return measureOptimizations(ctx, o, w, dir)
+	case o.analytics.publish != "" && o.section == "":
 		return publish(o.analytics.reports, o.analytics.publish)
 	case o.analytics.enabled:
-		return measureAnalytics(ctx, o, os.Stdout, dir)
+		return measureAnalytics(ctx, o, w, dir)
 	case o.analytics.scaleOut != "":
-		return measureScaleOut(ctx, o, os.Stdout, dir)
+		return measureScaleOut(ctx, o, w, dir)
 	case len(o.capacity.sizes) > 0:
-		return measureCapacity(ctx, o, os.Stdout, dir)
+		return measureCapacity(ctx, o, w, dir)
 	case o.capacity.resize:
-		return measureResize(ctx, o, os.Stdout, dir)
+		return measureResize(ctx, o, w, dir)
 	case o.changing.enabled:
-		return measureChanging(ctx, o, os.Stdout, dir)
+		return measureChanging(ctx, o, w, dir)
 	case o.views.sizes != "":
-		return measureViews(ctx, o, os.Stdout, dir)
+		return measureViews(ctx, o, w, dir)
 	case o.vector.set != "":
-		return measureVectors(ctx, o, os.Stdout, dir)
+		return measureVectors(ctx, o, w, dir)
 	case o.beyond.rows > 0:
-		return measureBeyondMemory(ctx, o, os.Stdout, dir)
+		return measureBeyondMemory(ctx, o, w, dir)
 	case o.shapes:
-		return measureShapes(ctx, o, os.Stdout, dir)
+		return measureShapes(ctx, o, w, dir)
 	case o.statements:
-		return measureStatements(ctx, o, os.Stdout, dir)
+		return measureStatements(ctx, o, w, dir)
 	case o.soak.enabled:
-		return measureSoak(ctx, o, os.Stdout, dir)
+		return measureSoak(ctx, o, w, dir)
 	case o.oltp.logs && !o.oltp.enabled:
-		return measureLogLag(ctx, o, os.Stdout, dir)
+		return measureLogLag(ctx, o, w, dir)
 	case o.bulkRows > 0:
-		return measureBulk(ctx, o, os.Stdout, dir)
+		return measureBulk(ctx, o, w, dir)
 	case o.ch:
-		return measureCH(ctx, o, os.Stdout, dir)
+		return measureCH(ctx, o, w, dir)
 	case o.oltp.enabled && o.topology != playground:
-		return measureReplicatedOLTP(ctx, o, os.Stdout, dir)
+		return measureReplicatedOLTP(ctx, o, w, dir)
+	case o.oltp.enabled:
+		return measureSingleOLTP(ctx, o, w, dir)
 	case o.analytics.mixed:
-		return measureMixed(ctx, o, os.Stdout, dir)
+		return measureMixed(ctx, o, w, dir)
 	}
-	scree, err := newScree(o.scree, filepath.Join(dir, "scree"))
-	if err != nil {
-		return err
-	}
-	servers := []server{scree}
-	if o.oltp.enabled && o.oltp.logs {
-		logged, err := newScree(o.scree, filepath.Join(dir, "logged"), "--log-bin")
-		if err != nil {
-			return err
-		}
-		logged.label = "Scree with --log-bin"
-		return measureOLTP(ctx, o, os.Stdout, []server{logged, scree})
-	}
-	if peer := newMariaDB(o.mariadbd, filepath.Join(dir, "mariadb"), o.mariadbPortAt(0)); peer != nil {
-		servers = append(servers, peer)
-	} else {
-		log.Printf("MariaDB is left out, as there is no program %q", o.mariadbd)
-	}
-	if o.oltp.enabled {
-		return measureOLTP(ctx, o, os.Stdout, servers)
-	}
-	rows, err := sets.TPCH(o.scale).LazyFiles(filepath.Join(dir, "rows"))()
-	if err != nil {
-		return err
-	}
-	var all []*figures
-	for _, s := range servers {
-		f, err := measure(ctx, o, s, rows)
-		if err != nil {
-			return fmt.Errorf("%s: %w", s.name(), err)
-		}
-		all = append(all, f)
-	}
-	return reportFigures(os.Stdout, o, all)
-}
-
-// figures are what was measured of one server.
-type figures struct {
-	name          string
-	ready         time.Duration
-	idleBytes     int64
-	idleCPU       float64 // of one core
-	load, analyze time.Duration
-	rows          int64
-	insertRate    float64 // rows/s, 0 = not measured
-	queries       map[string]time.Duration
-	loadedBytes   int64
-	queryTotal    time.Duration
-}
-
-func measure(ctx context.Context, o *options, s server, rows tpch.Source) (f *figures, err error) {
-	f = &figures{name: s.name(), queries: map[string]time.Duration{}}
-	start := time.Now()
-	if err := s.start(); err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, s.stop()) }()
-	db, err := connect(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	defer db.Close()
-	f.ready = time.Since(start)
-	if f.idleBytes, f.idleCPU, err = idle(s.pid()); err != nil {
-		return nil, err
-	}
-	if err := f.measureLoad(ctx, o, db, rows); err != nil {
-		return nil, err
-	}
-	if err := f.measureQueries(ctx, o, db); err != nil {
-		return nil, err
-	}
-	if o.inserts {
-		if f.insertRate, err = insertRate(ctx, o.goTPC, s, db); err != nil {
-			return nil, err
-		}
-	}
-	f.loadedBytes, _, err = usage(s.pid())
-	return f, err
+	return errors.New("no benchmark is selected; -help lists them")
 }
 
 // connect waits until the server answers, or has ended.
@@ -257,67 +189,4 @@ func connect(ctx context.Context, s server) (*sql.DB, error) {
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
-}
-
-func (f *figures) measureLoad(ctx context.Context, o *options, db *sql.DB, rows tpch.Source) error {
-	start := time.Now()
-	if err := tpch.Load(ctx, db, "tpch", rows, nil); err != nil {
-		return err
-	}
-	f.load = time.Since(start)
-	start = time.Now()
-	if err := tpch.Analyze(ctx, db, "tpch"); err != nil {
-		return err
-	}
-	f.analyze = time.Since(start)
-	for _, group := range tpch.Tables {
-		for _, t := range group {
-			f.rows += o.scale.Rows(t)
-		}
-	}
-	return nil
-}
-
-func (f *figures) measureQueries(ctx context.Context, o *options, db *sql.DB) error {
-	for _, q := range tpch.Queries() {
-		best := o.limit
-		for range o.runs {
-			took, err := timeQuery(ctx, db, q, o.limit)
-			if err != nil {
-				return fmt.Errorf("%s: %w", q.Name, err)
-			}
-			best = min(best, took)
-			if took == o.limit {
-				break
-			}
-		}
-		f.queries[q.Name] = best
-		f.queryTotal += best
-	}
-	return nil
-}
-
-// timeQuery runs q on a connection of its own, which a query that is given up takes with it.
-func timeQuery(ctx context.Context, db *sql.DB, q tpch.Query, limit time.Duration) (time.Duration, error) {
-	conn, err := db.Conn(ctx)
-	if err != nil {
-		return 0, err
-	}
-	defer conn.Close()
-	if _, err := conn.ExecContext(ctx, "USE tpch"); err != nil {
-		return 0, err
-	}
-	var id int64
-	if err := conn.QueryRowContext(ctx, "SELECT CONNECTION_ID()").Scan(&id); err != nil {
-		return 0, err
-	}
-	limited, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	start := time.Now()
-	_, err = tpch.Rows(limited, conn, q.Text)
-	if limited.Err() != nil {
-		_, err = db.ExecContext(ctx, fmt.Sprintf("KILL %d", id))
-		return limit, err
-	}
-	return min(time.Since(start), limit), err
 }

@@ -10,6 +10,7 @@ import (
 	"io"
 	"log"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -34,7 +35,7 @@ type oltpOptions struct {
 }
 
 func (o *oltpOptions) register(fs *flag.FlagSet) {
-	fs.BoolVar(&o.enabled, "oltp", false, "run sysbench and TPC-C instead of TPC-H")
+	fs.BoolVar(&o.enabled, "oltp", false, "run sysbench and TPC-C")
 	fs.BoolVar(&o.logs, "log-bin", false, "measure the delay of the binary log; with -oltp, compare Scree with and without the log")
 	fs.DurationVar(&o.length, "time", 4*time.Second,
 		"length of a run of -oltp, -capacity, -mixed, -ch, the scenario writes of -changing, and -soak, whose default is an hour")
@@ -95,10 +96,10 @@ type suite struct {
 
 // result holds the measurements of one run.
 type result struct {
-	transactions  float64
-	rate          float64 // per second
-	p50, p95, p99 float64 // transaction latency in ms
-	cpu           float64 // of the server, in ms for each transaction
+	transactions float64
+	rate         float64 // per second
+	p99          float64 // transaction latency in ms
+	cpu          float64 // of the server, in ms for each transaction
 }
 
 // medianResult returns the median of each measurement.
@@ -109,7 +110,6 @@ func medianResult(runs []result) result {
 	}
 	return result{
 		rate: median(func(r result) float64 { return r.rate }), cpu: median(func(r result) float64 { return r.cpu }),
-		p50: median(func(r result) float64 { return r.p50 }), p95: median(func(r result) float64 { return r.p95 }),
 		p99: median(func(r result) float64 { return r.p99 }),
 	}
 }
@@ -148,12 +148,10 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 		}
 		defer func() { err = errors.Join(err, s.stop()) }()
 	}
-	fmt.Fprintf(w, "medians of %d runs of %s; p50, p95 and p99 in ms; CPU is that of all server processes per transaction, in ms\n\n"+
-		"| | size | connections |", o.oltp.rounds, o.oltp.length)
-	for _, s := range servers {
-		fmt.Fprintf(w, " %s | p50 | p95 | p99 | CPU |", s.name())
-	}
-	fmt.Fprintln(w, " ratio | of p99 |\n| --- | ---: | ---:"+strings.Repeat(" | ---:", 5*len(servers)+2)+" |")
+	var t table
+	t.head("workload", "connections", "per second", "ratio", "p99, ms", "ratio", "CPU, ms", "ratio")
+	fmt.Fprintf(w, "%s: medians of %d runs of %s, with ratios to %s; CPU time is that of all processes for one transaction\n\n%s",
+		servers[0].name(), o.oltp.rounds, o.oltp.length, servers[len(servers)-1].name(), &t)
 	for _, l := range o.suites() {
 		for _, size := range l.sizes {
 			if err := l.measure(ctx, o, w, servers, size); err != nil {
@@ -162,6 +160,28 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 		}
 	}
 	return nil
+}
+
+// measureSingleOLTP is measureOLTP for one process and MariaDB, or for one process with and without a binary log.
+func measureSingleOLTP(ctx context.Context, o *options, w io.Writer, dir string) error {
+	scree, err := newScree(o.scree, filepath.Join(dir, "scree"))
+	if err != nil {
+		return err
+	}
+	if o.oltp.logs {
+		logged, err := newScree(o.scree, filepath.Join(dir, "logged"), "--log-bin")
+		if err != nil {
+			return err
+		}
+		logged.label = "Scree with --log-bin"
+		return measureOLTP(ctx, o, w, []server{logged, scree})
+	}
+	peer := newMariaDB(o.mariadbd, filepath.Join(dir, "mariadb"), o.mariadbPortAt(0))
+	if peer == nil {
+		log.Printf("MariaDB is left out, as there is no program %q", o.mariadbd)
+		return measureOLTP(ctx, o, w, []server{scree})
+	}
+	return measureOLTP(ctx, o, w, []server{scree, peer})
 }
 
 // measureReplicatedOLTP is measureOLTP for a cluster of processes and a Galera cluster.
@@ -277,8 +297,7 @@ func execute(ctx context.Context, s server, statement string) error {
 	return errors.Join(err, db.Close())
 }
 
-// compare runs a workload on each server and prints one line, with the ratios of the first server's throughput and p99 to the last
-// one's.
+// compare runs a workload on each server, and prints the first server's figures with their ratios to the last one's.
 func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []server, name string, size, connections int) error {
 	runs := make([][]result, len(servers))
 	for range o.oltp.rounds {
@@ -291,15 +310,19 @@ func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []
 			runs[i] = append(runs[i], r)
 		}
 	}
-	fmt.Fprintf(w, "| %s, %s | %d | %d |", name, l.unit, size, connections)
-	var results []result
-	for _, all := range runs {
-		r := medianResult(all)
-		results = append(results, r)
-		fmt.Fprintf(w, " %.0f | %.2f | %.2f | %.2f | %.2f |", r.rate, r.p50, r.p95, r.p99, r.cpu)
+	own, peer := medianResult(runs[0]), medianResult(runs[len(runs)-1])
+	ratio := func(a, b float64) string {
+		if len(servers) == 1 {
+			return ratioCell(0)
+		}
+		return ratioCell(a / b)
 	}
-	first, last := results[0], results[len(results)-1]
-	fmt.Fprintf(w, " %.2f | %.2f |\n", first.rate/last.rate, first.p99/last.p99)
+	label := strings.TrimPrefix(name, "oltp_")
+	if len(l.sizes) > 1 {
+		label += fmt.Sprintf(", %d %s", size, l.size)
+	}
+	fmt.Fprint(w, new(table).line(label, strconv.Itoa(connections), fixed(own.rate, 0), ratio(own.rate, peer.rate),
+		fixed(own.p99, 1), ratio(own.p99, peer.p99), fixed(own.cpu, 2), ratio(own.cpu, peer.cpu)))
 	if l.check == nil {
 		return nil
 	}

@@ -117,4 +117,8 @@ func (t *table) line(cells ...string) string {
 	return text
 }
 
+func seconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
+
+func mib(n int64) string { return fmt.Sprintf("%d MiB", n>>20) }
+
 func fixed(value float64, digits int) string { return strconv.FormatFloat(value, 'f', digits, 64) }

@@ -7,6 +7,7 @@ import (
 	"html"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,10 +16,10 @@ import (
 	"github.com/scree-db/scree/internal/bench/report"
 )
 
-// The lines around the part of performance.md that publish writes, and the name of its chart.
+// The lines around a generated section of a page, and the name of the chart beside it.
 const (
-	publishBegin = "<!-- make bench writes from here -->\n"
-	publishEnd   = "<!-- to here -->\n"
+	sectionBegin = "<!-- make bench writes %s -->\n"
+	sectionEnd   = "<!-- to here -->\n"
 	chartFile    = "performance.svg"
 )
 
@@ -30,20 +31,36 @@ func publish(dir, page string) error {
 	if err != nil {
 		return err
 	}
+	measured := fmt.Sprintf("Measured on %s in MySQL mode: %s.\n", reports[0].Time.Format(time.DateOnly), conditions(reports[0]))
+	tables := fmt.Sprintf("![Warm times as a share of DuckDB's](%s)\n\n%s\nThe queries with the highest ratios:\n\n%s",
+		chartFile, totalsTable(reports), slowestTable(reports))
+	return errors.Join(replaceSection(page, "conditions", measured), replaceSection(page, "analytics", tables),
+		os.WriteFile(filepath.Join(filepath.Dir(page), chartFile), []byte(ratioChart(reports)), 0o644))
+}
+
+var markdownTable = regexp.MustCompile(`(?m)(^\|.*\n)+`)
+
+// publishTable replaces a section of a page with the first table of a benchmark's output.
+func publishTable(page, section, output string) error {
+	first := markdownTable.FindString(output)
+	if first == "" {
+		return fmt.Errorf("no table for the section %s", section)
+	}
+	return replaceSection(page, section, first)
+}
+
+func replaceSection(page, section, content string) error {
 	text, err := os.ReadFile(page)
 	if err != nil {
 		return err
 	}
-	before, rest, _ := strings.Cut(string(text), publishBegin)
-	_, after, found := strings.Cut(rest, publishEnd)
+	begin := fmt.Sprintf(sectionBegin, section)
+	before, rest, _ := strings.Cut(string(text), begin)
+	_, after, found := strings.Cut(rest, sectionEnd)
 	if !found {
-		return fmt.Errorf("%s lacks the lines %q and %q", page, publishBegin, publishEnd)
+		return fmt.Errorf("%s lacks the lines %q and %q", page, begin, sectionEnd)
 	}
-	section := fmt.Sprintf("\nMeasured on %s in MySQL mode: %s.\n\n![Warm times as a share of DuckDB's](%s)\n\n%s\n%s\n\n%s\n",
-		reports[0].Time.Format(time.DateOnly), conditions(reports[0]), chartFile, totalsTable(reports),
-		"The queries with the highest ratios:", slowestTable(reports))
-	return errors.Join(os.WriteFile(filepath.Join(filepath.Dir(page), chartFile), []byte(ratioChart(reports)), 0o644),
-		os.WriteFile(page, []byte(before+publishBegin+section+publishEnd+after), 0o644))
+	return os.WriteFile(page, []byte(before+begin+"\n"+content+"\n"+sectionEnd+after), 0o644)
 }
 
 // readReports returns the reports in the order of their runs. It refuses figures that do not belong in one table.

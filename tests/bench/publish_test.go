@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -38,4 +39,24 @@ func TestPublish(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(text), `<rect width="100" `)
 	require.NotContains(t, string(text), "%!")
+}
+
+// Each section that the Makefile names is in performance.md, and gets the first table of a benchmark and nothing else.
+func TestPublishTable(t *testing.T) {
+	makefile, err := os.ReadFile("../../Makefile")
+	require.NoError(t, err)
+	text, err := os.ReadFile("../../docs/reference/performance.md")
+	require.NoError(t, err)
+	page := filepath.Join(t.TempDir(), "page.md")
+	require.NoError(t, os.WriteFile(page, text, 0o600))
+	sections := regexp.MustCompile(`\$\(PUBLISH\) (\S+)`).FindAllStringSubmatch(string(makefile), -1)
+	require.NotEmpty(t, sections)
+	for _, s := range sections {
+		require.NoError(t, publishTable(page, s[1], "a preamble\n\n| first |\n| --- |\n\n| second |\n"))
+	}
+	text, err = os.ReadFile(page)
+	require.NoError(t, err)
+	require.Equal(t, len(sections), strings.Count(string(text), " -->\n\n| first |\n| --- |\n\n"+sectionEnd))
+	require.ErrorContains(t, publishTable(page, "unknown", "| first |\n"), "lacks")
+	require.ErrorContains(t, publishTable(page, sections[0][1], "an error\n"), "no table")
 }

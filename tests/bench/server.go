@@ -2,8 +2,6 @@ package main
 
 import (
 	"bytes"
-	"context"
-	"database/sql"
 	"fmt"
 	"net"
 	"os"
@@ -153,24 +151,6 @@ func freePort() int {
 	return l.Addr().(*net.TCPAddr).Port
 }
 
-// idleSettle and idleWatch are how long a server rests before it is watched, and how long it is watched.
-const (
-	idleSettle = 3 * time.Second
-	idleWatch  = 5 * time.Second
-)
-
-// idle returns the resident memory of a resting server and the share of a core it uses.
-func idle(pid int) (bytes int64, cpu float64, err error) {
-	time.Sleep(idleSettle)
-	_, before, err := usage(pid)
-	if err != nil {
-		return 0, 0, err
-	}
-	time.Sleep(idleWatch)
-	bytes, after, err := usage(pid)
-	return bytes, float64(after-before) / float64(idleWatch), err
-}
-
 // usage reads a process's resident memory and CPU time from /proc.
 func usage(pid int) (rss int64, cpu time.Duration, err error) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
@@ -186,26 +166,4 @@ func usage(pid int) (rss int64, cpu time.Duration, err error) {
 	}
 	const tick = time.Second / 100
 	return n[2] * int64(os.Getpagesize()), time.Duration(n[0]+n[1]) * tick, nil
-}
-
-// insertRate loads scale 1 with go-tpc's INSERT statements and returns rows a second.
-func insertRate(ctx context.Context, goTPC string, s server, db *sql.DB) (float64, error) {
-	if _, err := db.ExecContext(ctx, "CREATE DATABASE IF NOT EXISTS inserted"); err != nil {
-		return 0, err
-	}
-	start := time.Now()
-	out, err := exec.CommandContext(ctx, goTPC, "tpch", "prepare", "--sf", "1", "-T", "4", "-H", "127.0.0.1",
-		"-P", strconv.Itoa(s.port()), "-U", "root", "-D", "inserted").CombinedOutput()
-	if err != nil {
-		return 0, fmt.Errorf("go-tpc: %w: %s", err, out[max(0, len(out)-500):])
-	}
-	took := time.Since(start)
-	var rows, n int64
-	for _, t := range []string{"lineitem", "orders", "customer", "part", "partsupp", "supplier"} {
-		if err := db.QueryRowContext(ctx, "SELECT COUNT(*) FROM inserted."+t).Scan(&n); err != nil {
-			return 0, err
-		}
-		rows += n
-	}
-	return float64(rows) / took.Seconds(), nil
 }

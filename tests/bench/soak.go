@@ -351,7 +351,7 @@ func (t *terminalOutput) Write(p []byte) (int, error) {
 			if t.failures++; t.failures == 1 {
 				log.Printf("TPC-C: %s", line)
 			}
-		} else if find(tpccInterval, []byte(line), &r.transactions, &r.rate, &r.p50, &r.p95, &r.p99) == nil {
+		} else if find(tpccInterval, []byte(line), &r.transactions, &r.rate, &r.p99) == nil {
 			r.rate /= 60
 			t.latest = r
 		}

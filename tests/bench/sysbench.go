@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -48,39 +49,32 @@ func runSysbench(ctx context.Context, o *options, s server, rows, connections in
 	if err := find(sysbenchResult, out, &r.transactions, &r.rate); err != nil {
 		return r, err
 	}
-	r.p50, r.p95, r.p99, err = percentiles(out)
+	r.p99, err = histogramP99(out)
 	return r, err
 }
 
 // histogramLine matches a latency in ms, a bar, and a transaction count.
 var histogramLine = regexp.MustCompile(`(?m)^ *([0-9.]+) \|\** +([0-9]+)$`)
 
-// percentiles computes latency percentiles from sysbench's histogram.
-func percentiles(out []byte) (p50, p95, p99 float64, err error) {
+// histogramP99 computes the 99th percentile of the latency from sysbench's histogram.
+func histogramP99(out []byte) (float64, error) {
 	var latencies, counts []float64
 	total := 0.0
 	for _, m := range histogramLine.FindAllSubmatch(out, -1) {
 		latency, err := strconv.ParseFloat(string(m[1]), 64)
 		if err != nil {
-			return 0, 0, 0, err
+			return 0, err
 		}
 		n, err := strconv.ParseFloat(string(m[2]), 64)
 		if err != nil {
-			return 0, 0, 0, err
+			return 0, err
 		}
 		total += n
 		latencies, counts = append(latencies, latency), append(counts, total)
 	}
 	if total == 0 {
-		return 0, 0, 0, fmt.Errorf("no histogram in %q", tail(out))
+		return 0, fmt.Errorf("no histogram in %q", tail(out))
 	}
-	at := func(share float64) float64 {
-		for i, n := range counts {
-			if n >= share*total {
-				return latencies[i]
-			}
-		}
-		return latencies[len(latencies)-1]
-	}
-	return at(0.5), at(0.95), at(0.99), nil
+	at, _ := slices.BinarySearch(counts, 0.99*total)
+	return latencies[at], nil
 }

@@ -7,7 +7,7 @@ import (
 )
 
 func TestPercentilesOfSysbench(t *testing.T) {
-	p50, p95, p99, err := percentiles([]byte(`Latency histogram (values are in milliseconds)
+	p99, err := histogramP99([]byte(`Latency histogram (values are in milliseconds)
        value  ------------- distribution ------------- count
        0.129 |                                         4
        0.132 |****************************************** 90
@@ -17,8 +17,8 @@ SQL statistics:
     transactions:                        100    (99.96 per sec.)
 `))
 	require.NoError(t, err)
-	require.Equal(t, []float64{0.132, 10.652, 123.28}, []float64{p50, p95, p99})
+	require.InDelta(t, 123.28, p99, 0)
 
-	_, _, _, err = percentiles([]byte("FATAL: error 2013"))
+	_, err = histogramP99([]byte("FATAL: error 2013"))
 	require.ErrorContains(t, err, "FATAL: error 2013")
 }

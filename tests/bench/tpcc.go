@@ -84,8 +84,7 @@ func splitTPCC(warehouses int) (statements []string) {
 	return append(statements, "SPLIT TABLE oltp.item BY (1), (50000)")
 }
 
-const newOrderFigures = ` NEW_ORDER - .*Count: ([0-9]+), TPM: ([0-9.]+), ` +
-	`.*50th\(ms\): ([0-9.]+), .*95th\(ms\): ([0-9.]+), 99th\(ms\): ([0-9.]+),`
+const newOrderFigures = ` NEW_ORDER - .*Count: ([0-9]+), TPM: ([0-9.]+), .* 99th\(ms\): ([0-9.]+),`
 
 var (
 	tpccResult   = regexp.MustCompile(`\[Summary\]` + newOrderFigures)
@@ -112,7 +111,7 @@ func runTPCC(ctx context.Context, o *options, s server, warehouses, connections 
 		first, _, _ := bytes.Cut(out[at:], []byte("\n"))
 		log.Printf("%s: %d transactions of TPC-C failed, the first with %s", s.name(), n, first)
 	}
-	err = find(tpccResult, out, &r.transactions, &r.rate, &r.p50, &r.p95, &r.p99)
+	err = find(tpccResult, out, &r.transactions, &r.rate, &r.p99)
 	r.rate /= 60
 	return r, err
 }
