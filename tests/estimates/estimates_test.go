@@ -191,6 +191,25 @@ func TestGrownTable(t *testing.T) {
 	}
 }
 
+// TestLongCommonPrefix checks values that differ only after the part of a key that a histogram stores.
+func TestLongCommonPrefix(t *testing.T) {
+	t.Parallel()
+	db := testcluster.Start(t, testcluster.Options{}).DB
+	const prefix = "https://товары.example.com/products/item/"
+	run(t, db, "CREATE TABLE pages (id INT PRIMARY KEY, url VARCHAR(90), site INT, hits INT, KEY (url), KEY (site, url)) "+
+		"COLLATE utf8mb4_0900_ai_ci")
+	run(t, db, "INSERT INTO pages SELECT n, CONCAT('"+prefix+"', n), n % 2, n "+
+		"FROM (SELECT generate_series n FROM generate_series(1, 9000)) s")
+	run(t, db, "ANALYZE TABLE pages")
+	for _, where := range []string{"url = '%s1234'", "site = 0 AND url = '%s1234'", "url IN ('%s1', '%[1]s2')", "url LIKE '%s123%%'"} {
+		query := "SELECT hits FROM pages WHERE " + fmt.Sprintf(where, prefix)
+		for _, n := range explain(t, db, query) {
+			require.NotContains(t, n.id, "TableFullScan", query)
+			require.LessOrEqual(t, n.qError(), float64(maxQError), "%s of %s", n.id, query)
+		}
+	}
+}
+
 // TestNewestRows checks range queries for the newest values of ascending keys, which lie beyond the histogram. The planner counts
 // these rows in the store, also when the bound comes from a subquery.
 func TestNewestRows(t *testing.T) {

@@ -26,12 +26,14 @@ type sample struct {
 	// head and next are the first 16 bytes of key as big-endian integers. They cover most keys completely and decide most
 	// comparisons.
 	head, next uint64
+	// tail is a hash of the bytes that key has lost by truncation, or 0. It distinguishes long values with a common prefix.
+	tail uint64
 }
 
 func newSample(key []byte, rows float64) sample {
 	var first [16]byte
 	copy(first[:], key)
-	return sample{key, rows, binary.BigEndian.Uint64(first[:]), binary.BigEndian.Uint64(first[8:])}
+	return sample{key: key, rows: rows, head: binary.BigEndian.Uint64(first[:]), next: binary.BigEndian.Uint64(first[8:])}
 }
 
 func (a *sample) compare(b *sample) int {
@@ -41,15 +43,16 @@ func (a *sample) compare(b *sample) int {
 	case a.next != b.next:
 		return cmp.Compare(a.next, b.next)
 	default:
-		return bytes.Compare(a.key, b.key)
+		return cmp.Or(bytes.Compare(a.key, b.key), cmp.Compare(a.tail, b.tail))
 	}
 }
 
-// valueCount aggregates the samples of one value.
+// valueCount aggregates the samples of one key. A truncated key may stand for several values.
 type valueCount struct {
 	key     []byte
 	rows    float64
 	samples int
+	values  int
 	single  bool
 }
 
@@ -60,16 +63,17 @@ func newHistogram(samples []sample, distinct float64, complete bool) Histogram {
 		return Histogram{Complete: complete}
 	}
 	values := countValues(samples)
-	total := 0.0
+	total, sampled := 0.0, 0
 	for _, v := range values {
 		total += v.rows
+		sampled += v.values
 	}
 	singles := markTopN(values, total, complete)
 	h := Histogram{Min: values[0].key, Complete: complete}
 	depth := total / bucketsMax
 	// Distinct values that the sample missed are assumed to be distributed over the buckets like the sampled ones.
 	unseen := 1.0
-	if rest := len(values) - singles; rest > 0 {
+	if rest := sampled - singles; rest > 0 {
 		unseen = math.Max((distinct-float64(singles))/float64(rest), 1)
 	}
 	open := false // whether the last bucket has room for more values
@@ -83,7 +87,7 @@ func newHistogram(samples []sample, distinct float64, complete bool) Histogram {
 			h.Buckets = append(h.Buckets, Bucket{})
 		}
 		b := &h.Buckets[len(h.Buckets)-1]
-		b.Upper, b.Rows, b.Distinct = v.key, b.Rows+v.rows, b.Distinct+unseen
+		b.Upper, b.Rows, b.Distinct = v.key, b.Rows+v.rows, b.Distinct+unseen*float64(v.values)
 		open = b.Rows < depth
 	}
 	for i := range h.Buckets {
@@ -93,17 +97,20 @@ func newHistogram(samples []sample, distinct float64, complete bool) Histogram {
 	return h
 }
 
-// countValues sorts the samples and merges those with equal values.
+// countValues sorts the samples and merges those with equal keys.
 func countValues(samples []sample) []valueCount {
 	slices.SortFunc(samples, func(a, b sample) int { return a.compare(&b) })
 	var out []valueCount
-	for _, s := range samples {
+	for i, s := range samples {
 		if n := len(out); n > 0 && bytes.Equal(out[n-1].key, s.key) {
 			out[n-1].rows += s.rows
 			out[n-1].samples++
+			if s.tail != samples[i-1].tail {
+				out[n-1].values++
+			}
 			continue
 		}
-		out = append(out, valueCount{key: s.key, rows: s.rows, samples: 1})
+		out = append(out, valueCount{key: s.key, rows: s.rows, samples: 1, values: 1})
 	}
 	return out
 }
@@ -114,6 +121,9 @@ func markTopN(values []valueCount, total float64, complete bool) (n int) {
 	frequent := make([]int, 0, len(values))
 	mean := total / float64(len(values))
 	for i, v := range values {
+		if v.values > 1 {
+			continue
+		}
 		if len(values) <= topNMax && (complete || v.samples >= topNMinSamples) ||
 			v.samples >= topNMinSamples && v.rows >= topNMinRatio*mean {
 			frequent = append(frequent, i)

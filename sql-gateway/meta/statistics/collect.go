@@ -2,11 +2,13 @@ package statistics
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
+	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
@@ -221,13 +223,18 @@ func (c *Collector) addRow(row []datum.Datum, weight float64) error {
 
 // sampleOf returns a sample with a copy of key, truncated to KeyMax bytes.
 func (c *Collector) sampleOf(key []byte, weight float64) sample {
-	key = truncateKey(key)
+	var tail uint64
+	if len(key) > KeyMax {
+		key, tail = key[:KeyMax], xxh3.Hash(key[KeyMax:])
+	}
 	if cap(c.block)-len(c.block) < len(key) {
 		c.block = make([]byte, 0, blockBytes)
 	}
 	n := len(c.block)
 	c.block = append(c.block, key...)
-	return newSample(c.block[n:len(c.block):len(c.block)], weight)
+	s := newSample(c.block[n:len(c.block):len(c.block)], weight)
+	s.tail = tail
+	return s
 }
 
 // blockBytes is the allocation size of the arena for sample keys.
@@ -296,7 +303,7 @@ func (c *Collector) computedColumn(values []sample, complete bool) *Column {
 	var r ndvEstimator
 	filled, bytes := 0.0, 0
 	for _, v := range values {
-		r.add(v.key)
+		r.add(binary.BigEndian.AppendUint64(v.key, v.tail)) // the key has no spare capacity
 		filled += v.rows
 		bytes += len(v.key)
 	}

@@ -35,6 +35,11 @@ const KeyMax = 64
 
 func truncateKey(key []byte) []byte { return key[:min(len(key), KeyMax)] }
 
+// isCutBy reports whether a bound lies among the values that share the bucket's truncated key, whose order is unknown.
+func (b *Bucket) isCutBy(bound []byte) bool {
+	return !b.Single && len(bound) > KeyMax && bytes.Equal(bound[:KeyMax], b.Upper)
+}
+
 // find returns the index of the first bucket whose upper bound is at least key.
 func (h *Histogram) find(key []byte) int {
 	return sort.Search(len(h.Buckets), func(i int) bool { return bytes.Compare(h.Buckets[i].Upper, key) >= 0 })
@@ -54,12 +59,19 @@ func (h *Histogram) Equal(key []byte) (rows float64, ok bool) {
 	return b.Rows / math.Max(b.Distinct, 1), true
 }
 
+// IsTooCoarseFor reports whether the range [from, to) lies among values that share one truncated key.
+func (h *Histogram) IsTooCoarseFor(from, to []byte) bool {
+	i := h.find(truncateKey(from))
+	return i < len(h.Buckets) && h.Buckets[i].isCutBy(from) && h.Buckets[i].isCutBy(to)
+}
+
 // Span is a row count estimate for a key range: a lower bound, the most likely value and an upper bound.
 type Span struct{ Least, Likely, Most float64 }
 
 // Between estimates the number of rows with keys in [from, to). A nil to means no upper bound.
 func (h *Histogram) Between(from, to []byte) Span {
 	var s Span
+	whole := from
 	from = truncateKey(from)
 	lower := h.Min
 	for i := h.find(from); i < len(h.Buckets); i++ {
@@ -79,7 +91,7 @@ func (h *Histogram) Between(from, to []byte) Span {
 			end = interpolate(to, lower, b.Upper)
 		}
 		least := b.Rows
-		if begin > 0 || !above {
+		if begin > 0 || !above || b.isCutBy(whole) || b.isCutBy(to) {
 			least = 0
 		}
 		s.Least += least

@@ -10,27 +10,28 @@ import (
 // MinGuessedRows is the number of changed rows from which statistics can be too stale for an estimate.
 const MinGuessedRows = 1000
 
-// IsGuess reports whether the statistics are too stale to estimate restriction r on col. That requires MinGuessedRows changed rows.
-// In addition, either the table was never analyzed, or r admits values that ANALYZE did not see, such as new values of an ascending
-// key.
+// IsGuess reports whether the statistics are too coarse or too stale to estimate restriction r on col. Staleness requires
+// MinGuessedRows changed rows. In addition, either the table was never analyzed, or r admits values that ANALYZE did not see, such
+// as new values of an ascending key.
 func (est *Estimator) IsGuess(col *scalar.Column, r keyrange.Restriction) bool {
 	from, ok := est.columns[col]
 	if !ok {
 		return false
 	}
 	now := est.statsOf(from.table)
-	if now == nil || now.Changed < MinGuessedRows {
+	stale := now != nil && now.Changed >= MinGuessedRows
+	if !stale && (r.IsPoint() || scalar.EvalOf(col.Type) != scalar.EvalString) { // only strings are truncated
 		return false
 	}
 	w := est.histogramOf(col)
 	if w == nil || !w.form.Supports(r) {
-		return est.valuesOf(from.table) == nil
+		return stale && est.valuesOf(from.table) == nil
 	}
 	if r.IsPoint() {
 		return slices.ContainsFunc(r.Points, w.isUnseen)
 	}
-	end, some, _ := w.form.Between(nil, r.Bounds)
-	return some && w.isBeyond(end.End)
+	keys, some, _ := w.form.Between(nil, r.Bounds)
+	return some && (stale && w.isBeyond(keys.End) || w.IsTooCoarseFor(keys.Start, keys.End))
 }
 
 // isUnseen reports whether the histogram has no rows with the value pt.
