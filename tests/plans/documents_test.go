@@ -62,6 +62,17 @@ func (c *cluster) testDocuments(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, map[string][]string{"0": {"Lima"}, "1": {"Pune"}}, c.readEndpoints(t, info))
 
+	c.Exec("CREATE TABLE parts (id INT PRIMARY KEY, k INT) PARTITION BY HASH (id) PARTITIONS 2",
+		"INSERT INTO parts SELECT generate_series, generate_series % 2 * 5 FROM generate_series(1, 20000)",
+		"CREATE TABLE runs (id INT, k INT, KEY (k, id))", "INSERT INTO runs SELECT * FROM parts")
+	_, err = c.sql.Exec("ANALYZE TABLE runs, parts") // at the gateway that plans the queries
+	require.NoError(t, err)
+	for _, from := range []string{"parts", "runs WHERE k IN (0, 5)"} {
+		info, err = c.flightInfo(t, c.node, c.explain(t, "SELECT id FROM "+from+" ORDER BY id LIMIT 2"))
+		require.NoError(t, err)
+		require.Equal(t, map[string][]string{"0": {"2", "4"}, "1": {"1", "3"}}, c.readEndpoints(t, info), from)
+	}
+
 	for text, problem := range map[string]string{
 		both: "2 documents",
 		strings.Replace(request, "{", fmt.Sprintf(`{"snapshot": %d,`, uint64(1)<<62), 1): "in the future",

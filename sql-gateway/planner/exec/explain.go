@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // RunStats collects what a run of a plan did: Query.Analyze fills it, ExplainRows shows it.
@@ -431,7 +432,7 @@ func formatBytes(n int64) string {
 	return strconv.FormatInt(n, 10) + " Bytes"
 }
 
-// ExplainDAG renders EXPLAIN FORMAT='dag': one JSON document (executor/dagjson) per reader. Values of scalar subqueries
+// ExplainDAG renders EXPLAIN FORMAT='dag': one JSON document (executor/dagjson) per request. Values of scalar subqueries
 // and of index joins are not known yet, nor are the rows of receivers: the documents have NULL, the whole table and no rows
 // there.
 func (q *Query) ExplainDAG() ([]string, error) {
@@ -453,11 +454,11 @@ func (q *Query) ExplainDAG() ([]string, error) {
 		}
 		if r, ok := p.(*physical.Reader); ok {
 			if r.Exchanges() == nil {
-				doc, err := o.document(r)
+				own, err := o.documents(r)
 				if err != nil {
 					return err
 				}
-				docs = append(docs, doc)
+				docs = append(docs, own...)
 			}
 			for _, j := range r.Joins() {
 				if err := visit(j.Right); err != nil {
@@ -491,7 +492,8 @@ func (q *Query) ExplainDAG() ([]string, error) {
 	return docs, visit(q.Root)
 }
 
-func (o *opener) document(r *physical.Reader) (string, error) {
+// documents returns the requests of a reader: one, or several if a limit applies to each part of its ranges.
+func (o *opener) documents(r *physical.Reader) (texts []string, err error) {
 	path := *r.Scan.Path
 	for _, p := range path.Parts {
 		if p.Outer != nil {
@@ -502,12 +504,24 @@ func (o *opener) document(r *physical.Reader) (string, error) {
 	ranges, _ := o.bindPath(&path).Ranges()
 	req, err := o.request(r, r.Child, r.Cols, ranges)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	doc := &dagjson.Document{Table: req.Table.DB + "." + req.Table.Name, DAG: req.DAG, Fields: req.Fields}
-	for _, kr := range req.Ranges {
-		doc.Ranges = append(doc.Ranges, dagjson.Range{Start: kr.Start, End: kr.End})
+	groups := [][]kvclient.KeyRange{req.Ranges}
+	if r.Apart && len(req.Ranges) > 0 && len(path.Parts) == len(r.Scan.Path.Parts) {
+		if groups, err = o.rangesApart(&path, req.Ranges); err != nil {
+			return nil, err
+		}
 	}
-	text, err := dagjson.Marshal(doc)
-	return string(text), err
+	for _, group := range groups {
+		doc := &dagjson.Document{Table: req.Table.DB + "." + req.Table.Name, DAG: req.DAG, Fields: req.Fields}
+		for _, kr := range group {
+			doc.Ranges = append(doc.Ranges, dagjson.Range{Start: kr.Start, End: kr.End})
+		}
+		text, err := dagjson.Marshal(doc)
+		if err != nil {
+			return nil, err
+		}
+		texts = append(texts, string(text))
+	}
+	return texts, nil
 }

@@ -6,17 +6,15 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // readApart sends one request per partition, or per run of the path, and concatenates the results. A limit in the pushed plan then
 // applies to each of them separately.
 func (o *opener) readApart(p *physical.Reader, req *ReadRequest) (executor.Operator, error) {
-	groups := access.ByTable(req.Ranges)
-	if path := p.Scan.Path; path.Pruning == nil {
-		var ok bool
-		if groups, ok = o.bindPath(path).Runs(req.Ranges); !ok { // the planner has checked that the ranges are exact
-			return nil, errors.New("planner: a value of an ordered IN list has no key")
-		}
+	groups, err := o.rangesApart(p.Scan.Path, req.Ranges)
+	if err != nil {
+		return nil, err
 	}
 	var parts []executor.Operator
 	for _, ranges := range groups {
@@ -32,4 +30,16 @@ func (o *opener) readApart(p *physical.Reader, req *ReadRequest) (executor.Opera
 		parts = append(parts, op)
 	}
 	return executor.NewUnion(req.Fields, parts...), nil
+}
+
+// rangesApart divides the ranges of a path into those of each request.
+func (o *opener) rangesApart(path *access.Path, ranges []kvclient.KeyRange) ([][]kvclient.KeyRange, error) {
+	if path.Pruning != nil {
+		return access.ByTable(ranges), nil
+	}
+	groups, ok := o.bindPath(path).Runs(ranges)
+	if !ok { // the planner has checked that the ranges are exact
+		return nil, errors.New("planner: a value of an ordered IN list has no key")
+	}
+	return groups, nil
 }
