@@ -5,6 +5,8 @@
 package demand
 
 import (
+	"slices"
+
 	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
@@ -77,7 +79,8 @@ func (e *estimator) addScan(s *logical.Scan, path *access.Path) {
 	rows, _ := e.TableRows(s.Table)
 	rows = max(rows, 1)
 	share, conds := 1.0, s.Conds
-	if path != nil && path.IsRestricted() && !path.IsLookup() { // its estimate may come from an index dive
+	// The estimate of a path may come from an index dive.
+	if path != nil && path.IsRestricted() && !path.IsLookup() && !findsValuesOfExpression(s, path) {
 		share, conds = max(path.Share, 1/rows), e.Others(s, path)
 	}
 	if conds = ownConditions(s, conds); len(conds) > 0 {
@@ -89,6 +92,19 @@ func (e *estimator) addScan(s *logical.Scan, path *access.Path) {
 		e.shares[key] = share
 	}
 	e.rows = max(e.rows, rows)
+}
+
+// findsValuesOfExpression reports whether a path looks up single values of an indexed expression. Only the index has statistics of
+// these, so its estimate would not be comparable with that of a plan without it.
+func findsValuesOfExpression(s *logical.Scan, path *access.Path) bool {
+	restated := false
+	for _, p := range path.Parts {
+		if !p.IsPoint() {
+			return false
+		}
+		restated = restated || slices.ContainsFunc(p.From, func(c *scalar.Expr) bool { return !slices.Contains(s.Conds, c) })
+	}
+	return restated && len(s.Generated) > 0
 }
 
 // ownConditions omits join predicates, whose position depends on the plan.

@@ -166,10 +166,10 @@ func (c comparison) describe(episode span, list []growth) Finding {
 		named := slices.DeleteFunc(slices.Clone(list), func(g growth) bool { return g.dimension != d })
 		for _, g := range named[:min(len(named), subjectsMax)] {
 			if g.isSlowed() {
-				slowed = append(slowed, c.describeGrowth(g))
+				slowed = append(slowed, c.describeGrowth(g, episode))
 				continue
 			}
-			f.Details = append(f.Details, c.describeGrowth(g))
+			f.Details = append(f.Details, c.describeGrowth(g, episode))
 			if d == history.ByStatement {
 				f.Kind, f.Statement = "heavy statement", cmp.Or(f.Statement, g.name)
 			}
@@ -182,13 +182,17 @@ func (c comparison) describe(episode span, list []growth) Finding {
 	return f
 }
 
-func (c comparison) describeGrowth(g growth) string {
+func (c comparison) describeGrowth(g growth, episode span) string {
 	kind := strings.ToUpper(string(g.dimension[:1])) + string(g.dimension[1:])
 	text := fmt.Sprintf("%s %s: %s", kind, c.label(g.subject), formatSeconds(g.actual.work))
 	if c.usual != nil {
 		text += ", up from " + formatSeconds(g.expected.work)
 	}
-	text += fmt.Sprintf(", %.0f %% of the work meanwhile.", 100*g.actual.work/c.series[subject{}].sum(g.span).work)
+	during := "meanwhile"
+	if g.span != episode {
+		during = fmt.Sprintf("in its own %.0f s of that period", c.elapsed(g.span))
+	}
+	text += fmt.Sprintf(", %.0f %% of the work %s.", 100*g.actual.work/c.series[subject{}].sum(g.span).work, during)
 	if g.isSlowed() {
 		return text + " It became slower, without more executions or rows."
 	}

@@ -45,6 +45,20 @@ func TestDemandOfPlans(t *testing.T) {
 	}
 }
 
+// A look-up of an indexed expression has the same demand after its index is gone.
+func TestDemandOfExpressionIndex(t *testing.T) {
+	run(t, "CREATE TABLE hashed (id INT PRIMARY KEY, pad CHAR(9), KEY h ((MD5(CONCAT(pad, id)))))", 0)
+	run(t, "INSERT INTO hashed SELECT generate_series, 'x' FROM generate_series(1, 20000)", 0)
+	run(t, "ANALYZE TABLE hashed", 0)
+	const query = "SELECT pad AS by_hash FROM hashed WHERE MD5(CONCAT(pad, id)) = MD5('x7')"
+	run(t, query, 0)
+	run(t, "ALTER TABLE hashed DROP INDEX h", 0)
+	run(t, query, 0)
+	plans := plansOf(t, "by_hash")
+	require.Len(t, plans, 2)
+	assert.InEpsilon(t, plans[0].Ended.Demand.Mean(), plans[1].Ended.Demand.Mean(), 0.5)
+}
+
 func plansOf(t *testing.T, word string) []*diagnosis.Plan {
 	_, answer := ask(t, open, "/api/activity?last=300", "", nil)
 	var r diagnosis.Report
