@@ -27,6 +27,7 @@ func TestTablesOfQuery(t *testing.T) {
 
 func TestRewrites(t *testing.T) {
 	require.Equal(t, `SELECT "a""b", 'it''s'`, standardQuotes("SELECT `a\"b`, \"it\\'s\" # c", ""))
+	require.Equal(t, "SELECT 5- -1", standardQuotes("SELECT 5--1 -- c", ""))
 	require.Equal(t, "strip_accents(t.a) NOT ILIKE strip_accents('é') OR f(a) ILIKE 'b'",
 		parse("t.a NOT LIKE 'é' OR f(a) LIKE 'b'", standardMode).foldLike())
 	for text, want := range map[string]string{

@@ -41,6 +41,8 @@ func standardQuotes(text, mode string) string {
 			return literal(t.Value(syntax.ModeOf(mode)))
 		case t.Kind == syntax.Name && t.Text[0] == '`':
 			return identifier(nameOf(t))
+		case t.Text == "-" && strings.HasPrefix(text[t.From+1:], "-"): // in standard SQL, two begin a comment even without a space
+			return "- "
 		}
 		return ""
 	}))
