@@ -147,3 +147,16 @@ func TestScatterAcrossLeaderChange(t *testing.T) {
 	require.NoError(t, err)
 	require.Positive(t, arrived)
 }
+
+// Conditions with side effects see the rows in key order, and a constant seed gives one sequence. The answers are MySQL 9.7's.
+func TestSideEffectsIgnoreRegions(t *testing.T) {
+	conn, err := testcluster.Start(t, testcluster.Options{Stores: 3}).Remote().Conn(t.Context())
+	require.NoError(t, err)
+	defer conn.Close()
+	answers(t, conn, "CREATE TABLE r (id INT PRIMARY KEY)",
+		[]string{"INSERT INTO r SELECT * FROM generate_series(1, 12)", "SPLIT TABLE r BY (3), (5), (7), (9), (11)"})
+	require.Equal(t, [][]string{{"2,3,6,7,8,9,12"}, {"3,6,9,12"}, nil, {"1,4,5,10,11"}}, answers(t, conn, "SET @n = 0", []string{
+		"SELECT GROUP_CONCAT(id) FROM r WHERE RAND(7) < 0.5", "SELECT GROUP_CONCAT(id) FROM r WHERE (@n := @n + 1) % 3 = 0",
+		"DELETE FROM r WHERE RAND(7) < 0.5", "SELECT GROUP_CONCAT(id ORDER BY id) FROM r",
+	}))
+}

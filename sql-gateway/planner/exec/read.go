@@ -94,7 +94,7 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	if exact {
 		req.Records, _ = path.Records()
 	}
-	req.KeepOrder = o.asRead && o.query.KeepsKeyOrder
+	req.KeepOrder = p.Scan.InKeyOrder || o.asRead && o.query.KeepsKeyOrder
 	if p.Order != nil {
 		req.KeepOrder, req.Desc = true, p.Order.Desc
 	}
@@ -219,17 +219,7 @@ func (q *Query) breadth() breadth {
 }
 
 // givesAsRead reports whether the rows of a reader pass through a plan one after another.
-func (q *Query) givesAsRead() bool {
-	for p := q.Root; ; p = p.Inputs()[0] {
-		switch p.(type) {
-		case *physical.Reader:
-			return true
-		case *physical.Project, *physical.Select, *physical.Limit, *physical.Lock:
-		default:
-			return false
-		}
-	}
-}
+func (q *Query) givesAsRead() bool { return physical.PassingReader(q.Root) != nil }
 
 // placesOf are the places of columns among those of a plan.
 func placesOf(cols []*scalar.Column, plan physical.Node) []uint32 {
@@ -285,7 +275,7 @@ func (o *opener) scan(p *physical.Scan) *tipb.Executor {
 		return e
 	}
 	e := o.executor(p, tipb.ExecType_TypeTableScan)
-	keepOrder := p.Order != nil || o.asRead // who asks for no order is still used to that of the keys
+	keepOrder := p.Order != nil || p.InKeyOrder || o.asRead // who asks for no order is still used to that of the keys
 	e.TblScan = &tipb.TableScan{TableId: t.ID, Columns: cols, Desc: desc, PrimaryColumnIds: t.PrimaryIDs(), KeepOrder: &keepOrder}
 	if v := p.Vector; v != nil {
 		e.TblScan.UsedColumnarIndexes = []*tipb.ColumnarIndexInfo{t.VectorIndexInfo(v.Index, v.Effort)}

@@ -52,9 +52,11 @@ func TypesOf(cols []*scalar.Column) []*tipb.FieldType {
 type (
 	Scan struct {
 		Base
-		Scan  *logical.Scan
-		Path  *access.Path
-		Order *scanOrder
+		// InKeyOrder is set if side effects are evaluated for the rows, which must then not arrive in an arbitrary order.
+		InKeyOrder bool
+		Scan       *logical.Scan
+		Path       *access.Path
+		Order      *scanOrder
 		// Vector is nil for an exact scan.
 		Vector *VectorSearch
 	}
@@ -361,11 +363,27 @@ func (pl *Planner) rootOnly(n logical.Node) (Node, error) {
 	case *logical.Lock:
 		return pl.lock(n, kids[0]), nil
 	case *logical.Stepwise:
+		if r := PassingReader(kids[0]); r != nil && passesRows(r.Child) {
+			r.Scan.InKeyOrder = true
+		}
 		return &Stepwise{pl.newBase("Projection", n.Out, kids[0].Basics().Rows), kids[0], n.Conds, n.Exprs, n.Count}, nil
 	case *logical.Single:
 		return &Single{pl.newBase("MaxOneRow", kids[0].Basics().Cols, pl.Estimate(n).Rows), kids[0], n.Count}, nil
 	}
 	return nil, sqlerr.NotSupported("%T", n)
+}
+
+// PassingReader returns the reader whose rows pass through p one after another, or nil.
+func PassingReader(p Node) *Reader {
+	for ; ; p = p.Inputs()[0] {
+		switch p := p.(type) {
+		case *Reader:
+			return p
+		case *Project, *Select, *Limit, *Lock:
+		default:
+			return nil
+		}
+	}
 }
 
 // inputColumns returns the columns that n receives from child, whose plan is p. An index look-up or a pushed join does not return

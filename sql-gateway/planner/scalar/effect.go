@@ -9,14 +9,14 @@ import (
 )
 
 // HasEffect reports whether e has a side effect, or reads state that the statement changes while it runs. Examples are user
-// variables that the statement assigns, user-level locks, SLEEP and stored functions. Such an expression is evaluated in the
-// gateway, one row at a time, in the order of the select list.
+// variables that the statement assigns, user-level locks, SLEEP, stored functions and RAND with a constant seed. Such an
+// expression is evaluated in the gateway, one row at a time, in the order of the select list.
 func (e *Expr) HasEffect() bool {
 	found := false
 	e.walk(func(x *Expr) bool {
 		switch {
 		case x.Kind != KindFunc:
-		case x.Sig == tipb.ScalarFuncSig_GetVar, x.Sig == tipb.ScalarFuncSig_SetVar,
+		case x.Sig == tipb.ScalarFuncSig_GetVar, x.Sig == tipb.ScalarFuncSig_SetVar, x.Sig == expr.SigRandSequence,
 			x.Sig == tipb.ScalarFuncSig_Lock, x.Sig == tipb.ScalarFuncSig_GetParamString, x.Sig == expr.SigSubquery:
 			found = true
 		}

@@ -21,6 +21,7 @@ func mathFunctions() map[string]fnDef {
 				return b.volatileCall(tipb.ScalarFuncSig_Rand, name, RealType())
 			}
 			if a[0].IsConst() {
+				b.Acts = true
 				return b.volatileCall(expr.SigRandSequence, name, RealType(), a...)
 			}
 			return b.volatileCall(tipb.ScalarFuncSig_RandWithSeedFirstGen, name, RealType(), a...)
