@@ -208,6 +208,9 @@ func TestLongCommonPrefix(t *testing.T) {
 			require.LessOrEqual(t, n.qError(), float64(maxQError), "%s of %s", n.id, query)
 		}
 	}
+	for _, n := range explain(t, db, "SELECT hits FROM pages WHERE url LIKE '"+prefix+"8765%' ORDER BY id LIMIT 1") {
+		require.NotContains(t, n.id, "TableFullScan")
+	}
 }
 
 // TestNewestRows checks range queries for the newest values of ascending keys, which lie beyond the histogram. The planner counts

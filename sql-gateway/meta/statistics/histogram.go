@@ -94,6 +94,9 @@ func (h *Histogram) Between(from, to []byte) Span {
 		if begin > 0 || !above || b.isCutBy(whole) || b.isCutBy(to) {
 			least = 0
 		}
+		if b.isCutBy(whole) && b.isCutBy(to) { // the range is narrower than the histogram can show
+			end = min(end, begin+1/max(b.Distinct, 1))
+		}
 		s.Least += least
 		s.Likely += b.Rows * math.Max(end-begin, 0)
 		s.Most += b.Rows

@@ -7,6 +7,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -84,10 +85,11 @@ func (f *Finder) countedShare(s *logical.Scan, share float64) float64 {
 
 // hasUnknownValues reports whether a predicate of s restricts a column to values that the statistics do not cover.
 func (f *Finder) hasUnknownValues(s *logical.Scan) bool {
-	if f.Changed(s.Table) < cost.MinGuessedRows {
-		return false
-	}
+	stale := f.Changed(s.Table) >= cost.MinGuessedRows
 	for _, c := range s.Cols {
+		if !stale && scalar.EvalOf(c.Type) != scalar.EvalString { // see IsGuess
+			continue
+		}
 		if r, ok := keyrange.Restrict(c, s.Conds, nil); ok && f.IsGuess(c, r) {
 			return true
 		}
