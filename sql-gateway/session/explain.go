@@ -59,7 +59,8 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 	}
 	if format == "dag" && !e.of.IsOneDAG() {
 		e.s.warn("Note", mysql.ErrUnknown, "The DAG requests are only a fragment of the query: "+
-			"the gateway merges their results and runs the operators that EXPLAIN shows with the task root")
+			"the gateway merges their results and runs the operators that EXPLAIN shows with the task root. "+
+			"Values that they provide, such as the result of a subquery, are NULL or missing in the requests")
 	}
 	return memoryResult(t)
 }

@@ -73,6 +73,17 @@ func (c *cluster) testDocuments(t *testing.T) {
 		require.Equal(t, map[string][]string{"0": {"2", "4"}, "1": {"1", "3"}}, c.readEndpoints(t, info), from)
 	}
 
+	c.Exec("CREATE TABLE wraps (id BIGINT UNSIGNED PRIMARY KEY, k INT, KEY (k))",
+		"INSERT INTO wraps VALUES (1, 0), (2, 0), (1 << 63, 0)")
+	for query, row := range map[string]string{
+		"SELECT MAX(id) FROM wraps": "9223372036854775808", "SELECT id FROM wraps ORDER BY id LIMIT 1": "1",
+		"SELECT id FROM wraps FORCE INDEX (k) WHERE k = 0 ORDER BY id LIMIT 1": "1",
+	} {
+		info, err = c.flightInfo(t, c.node, c.explain(t, query))
+		require.NoError(t, err)
+		require.Equal(t, []string{row}, c.readEndpoints(t, info)["0"], query)
+	}
+
 	for text, problem := range map[string]string{
 		both: "2 documents",
 		strings.Replace(request, "{", fmt.Sprintf(`{"snapshot": %d,`, uint64(1)<<62), 1): "in the future",

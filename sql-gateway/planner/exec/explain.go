@@ -436,6 +436,9 @@ func formatBytes(n int64) string {
 // and of index joins are not known yet, nor are the rows of receivers: the documents have NULL, the whole table and no rows
 // there.
 func (q *Query) ExplainDAG() ([]string, error) {
+	if q.LowHandles != nil { // a client does not verify that assumption
+		return q.Fallback.ExplainDAG()
+	}
 	o := &opener{query: q, plan: q.Ctx, binds: map[*scalar.Column]*scalar.Expr{}, asRead: q.givesAsRead(), env: &executor.Env{Expr: q.Ctx.Expr}}
 	for _, s := range q.Scalars {
 		for _, c := range s.Out {
@@ -492,7 +495,7 @@ func (q *Query) ExplainDAG() ([]string, error) {
 	return docs, visit(q.Root)
 }
 
-// documents returns the requests of a reader: one, or several if a limit applies to each part of its ranges.
+// documents returns the requests of a reader.
 func (o *opener) documents(r *physical.Reader) (texts []string, err error) {
 	path := *r.Scan.Path
 	for _, p := range path.Parts {
@@ -507,8 +510,8 @@ func (o *opener) documents(r *physical.Reader) (texts []string, err error) {
 		return nil, err
 	}
 	groups := [][]kvclient.KeyRange{req.Ranges}
-	if r.Apart && len(req.Ranges) > 0 && len(path.Parts) == len(r.Scan.Path.Parts) {
-		if groups, err = o.rangesApart(&path, req.Ranges); err != nil {
+	if len(req.Ranges) > 0 && len(path.Parts) == len(r.Scan.Path.Parts) {
+		if groups, err = o.requestRanges(r, req); err != nil {
 			return nil, err
 		}
 	}

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
@@ -12,7 +13,7 @@ import (
 // readApart sends one request per partition, or per run of the path, and concatenates the results. A limit in the pushed plan then
 // applies to each of them separately.
 func (o *opener) readApart(p *physical.Reader, req *ReadRequest) (executor.Operator, error) {
-	groups, err := o.rangesApart(p.Scan.Path, req.Ranges)
+	groups, err := o.requestRanges(p, req)
 	if err != nil {
 		return nil, err
 	}
@@ -32,14 +33,24 @@ func (o *opener) readApart(p *physical.Reader, req *ReadRequest) (executor.Opera
 	return executor.NewUnion(req.Fields, parts...), nil
 }
 
-// rangesApart divides the ranges of a path into those of each request.
-func (o *opener) rangesApart(path *access.Path, ranges []kvclient.KeyRange) ([][]kvclient.KeyRange, error) {
-	if path.Pruning != nil {
-		return access.ByTable(ranges), nil
+// requestRanges divides the ranges of a reader into those of its requests, in their order. Execution and EXPLAIN share it, so that
+// the printed requests return the rows that the gateway receives.
+func (o *opener) requestRanges(p *physical.Reader, req *ReadRequest) ([][]kvclient.KeyRange, error) {
+	switch path := p.Scan.Path; {
+	case p.Apart && path.Pruning != nil:
+		return access.ByTable(req.Ranges), nil
+	case p.Apart:
+		runs, ok := o.bindPath(path).Runs(req.Ranges)
+		if !ok { // the planner has checked that the ranges are exact
+			return nil, errors.New("planner: a value of an ordered IN list has no key")
+		}
+		return runs, nil
+	case p.ReadsHalves():
+		halves := o.bindPath(path).Halves(req.Ranges)
+		if req.Desc {
+			slices.Reverse(halves)
+		}
+		return halves, nil
 	}
-	groups, ok := o.bindPath(path).Runs(ranges)
-	if !ok { // the planner has checked that the ranges are exact
-		return nil, errors.New("planner: a value of an ordered IN list has no key")
-	}
-	return groups, nil
+	return [][]kvclient.KeyRange{req.Ranges}, nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -41,12 +40,12 @@ func (q *Query) hasHighHandles(ctx context.Context, rt Runtime) (bool, error) {
 
 // readHalves reads in the order of an unsigned handle; see access.Path.Wraps.
 func (o *opener) readHalves(p *physical.Reader, req *ReadRequest) (executor.Operator, error) {
-	halves := o.bindPath(p.Scan.Path).Halves(req.Ranges)
+	halves, err := o.requestRanges(p, req)
+	if err != nil {
+		return nil, err
+	}
 	if len(halves) < 2 {
 		return o.rt.Read(o.ctx, req)
-	}
-	if req.Desc {
-		slices.Reverse(halves)
 	}
 	r := &sequentialRead{o: o, req: req, rest: halves}
 	return r, r.request()
