@@ -205,24 +205,32 @@ func (d *Detector) Round(now time.Time, load Load) (out []Packet, slow []Verdict
 	if invariants.Enabled && 2*len(suspects) > len(d.peers) {
 		invariants.Failf("store %d suspects %v, of %d peers", d.self, suspects, len(d.peers))
 	}
+	if slow = d.verdicts(); len(slow) > 0 && slow[0].Store == d.self {
+		suspects = append(suspects, d.self)
+	}
 	if len(suspects)+len(d.suspects) > 0 || d.round%(roundsPerSecond*period) == 1 {
 		for _, p := range d.peers {
 			out = append(out, d.packet(p, message{kind: kindReport, suspects: suspects, name: d.name}))
 		}
 	}
 	d.suspects = suspects
-	return out, d.verdicts()
+	return out, slow
 }
 
+// verdicts returns the slow stores. If this store is one, it is the first.
 func (d *Detector) verdicts() (slow []Verdict) {
-	votes := map[uint64]uint64{}
+	votes, admitted := map[uint64]uint64{}, map[uint64]bool{}
 	for _, p := range d.peers {
 		if p.suspected {
 			votes[p.id]++
 		}
 		if d.round-p.reported <= reportRounds {
 			for _, id := range p.report.suspects {
-				votes[id]++
+				if id == p.id {
+					admitted[id] = true
+				} else {
+					votes[id]++
+				}
 			}
 		}
 	}
@@ -231,7 +239,7 @@ func (d *Detector) verdicts() (slow []Verdict) {
 		slow = append(slow, Verdict{Store: d.self, Name: d.name})
 	}
 	for _, p := range d.peers {
-		if p.aware && isSlow(p.id, p.since, p.peers) {
+		if p.aware && (isSlow(p.id, p.since, p.peers) || admitted[p.id] && p.suspected) {
 			slow = append(slow, Verdict{Store: p.id, Name: p.report.name, Disk: p.disk})
 		}
 	}

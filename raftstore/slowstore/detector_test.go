@@ -140,6 +140,22 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
+// Peers that hear few of the other reports learn the verdict from the slow store, and also its end.
+func TestVerdictReachesSeparateGroups(t *testing.T) {
+	f := newFixture(5)
+	for id, other := range map[uint64]uint64{2: 3, 3: 2, 4: 5, 5: 4} {
+		f.detectors[id-1].SetPeers([]uint64{1, other})
+	}
+	f.latency[1] = 100 * time.Millisecond
+	f.run(8)
+	for id := range uint64(5) {
+		require.Len(t, f.verdicts[id+1], 1, "store %d", id+1)
+	}
+	f.latency[1] = 0
+	f.run(15)
+	require.Empty(t, f.run(5))
+}
+
 // A store in a large cluster sends no more packets than one in a small cluster, and a slow store is still found.
 func TestTrafficIsBounded(t *testing.T) {
 	packetsOfEach := func(f *fixture) int {

@@ -17,6 +17,9 @@
 // small reports that travel with raft's heartbeats. A store is slow if most of its peers suspect it, and at least two. Every store
 // counts for itself, so the verdict needs neither the slow store nor the placement driver.
 //
+// In a large cluster, the peers of a store may share no regions with one another, so that only this store receives all reports. It
+// therefore names itself in its own, and the peers that suspect it accept that verdict.
+//
 // # Invariants
 //
 //   - A store suspects at most half of its peers. A symptom that all stores share, or one broken link, makes no store slow.

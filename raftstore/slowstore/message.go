@@ -24,7 +24,7 @@ type message struct {
 	received    uint64 // bytes of entries and snapshots that the sender has received from the addressee
 	peers       uint64 // of the sender
 	sync, cpu   time.Duration
-	suspects    []uint64 // only in reports
+	suspects    []uint64 // only in reports; the sender is among them if it has found itself slow
 	name        string   // only in reports
 	padded      bool
 }
