@@ -195,6 +195,7 @@ func (d *directories) stepAll() {
 		if d.isServing(m) {
 			d.step(m)
 		}
+		d.leaveIfRemoved(m)
 	}
 }
 
@@ -203,6 +204,16 @@ func (d *directories) step(m *raftsim.Machine) {
 	err := p.Step(context.Background(), m.Log.Changes(), 0)
 	d.check(err)
 	p.serving = err == nil
+}
+
+// leaveIfRemoved makes a removed store give up its leaders, whose heartbeats the placement driver refuses. A real process would
+// exit. This one stays for the final checks.
+func (d *directories) leaveIfRemoved(m *raftsim.Machine) {
+	if m.Up() && d.isRemoved(m) && !m.Raft.Health().Leaving {
+		ctx, cancel := context.WithCancel(context.Background())
+		cancel()
+		m.Raft.EvacuateLeaders(ctx)
+	}
 }
 
 func (d *directories) copy(m *raftsim.Machine) {
