@@ -144,7 +144,8 @@ func (wl *tableWorkload) repeat(name string, pause time.Duration, act func(*clie
 func (c *cluster) deltasAreEmpty() bool {
 	for _, n := range c.nodes {
 		for _, g := range n.columns.store.Segments(nil, nil) {
-			if g.DeltaRows+g.DeltaLocks > 0 {
+			// A scan of fewer rows does not count as one, and only scanned segments are merged when idle.
+			if g.DeltaLocks > 0 || g.DeltaRows > 0 && g.Rows >= columnsRowsMin {
 				return false
 			}
 		}
