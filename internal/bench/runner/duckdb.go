@@ -82,16 +82,28 @@ func (d *duckDB) execAll(ctx context.Context, statements ...string) error {
 	return nil
 }
 
-// exec runs a complete statement. The end of ctx kills the process.
+// exec runs a complete statement that prints rows or nothing.
 func (d *duckDB) exec(ctx context.Context, statement string) ([]answer.Row, error) {
+	text, err := d.output(ctx, statement)
+	if err != nil {
+		return nil, err
+	}
+	return parseLiterals(text)
+}
+
+// output returns what a complete statement prints. The end of ctx kills the process.
+func (d *duckDB) output(ctx context.Context, statement string) (string, error) {
 	if d.cmd == nil {
-		return nil, errors.New("DuckDB has ended")
+		return "", errors.New("DuckDB has ended")
 	}
 	process := d.cmd.Process
 	keep := context.AfterFunc(ctx, func() { _ = process.Kill() }) // it may have ended
 	_, err := io.WriteString(d.in, statement+";\n.print "+d.marker)
 	var output strings.Builder
-	for line := ""; err == nil && line != d.marker; line, err = d.out.ReadString('\n') {
+	for ended := false; err == nil && !ended; {
+		var line string
+		line, err = d.out.ReadString('\n')
+		line, ended = strings.CutSuffix(line, d.marker) // the last line of a plan has no newline of its own
 		output.WriteString(line)
 	}
 	messages, readErr := io.ReadAll(d.messages)
@@ -99,14 +111,14 @@ func (d *duckDB) exec(ctx context.Context, statement string) ([]answer.Row, erro
 	switch err = errors.Join(err, readErr); {
 	case !keep():
 		d.stop()
-		return nil, context.Cause(ctx)
+		return "", context.Cause(ctx)
 	case err != nil:
 		d.stop()
-		return nil, fmt.Errorf("DuckDB has ended: %w %s", err, message)
+		return "", fmt.Errorf("DuckDB has ended: %w %s", err, message)
 	case message != "":
-		return nil, queryError{errors.New(message)}
+		return "", queryError{errors.New(message)}
 	}
-	return parseLiterals(output.String())
+	return output.String(), nil
 }
 
 // wrapQuery passes text to the table function query, which accepts a single SELECT. The program thus never reads any of it as a

@@ -12,6 +12,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
@@ -111,13 +112,13 @@ func (r *Runner) Close() error {
 // DuckDBProcess returns the process id and the database file of DuckDB.
 func (r *Runner) DuckDBProcess() (pid int, file string) { return r.duck.cmd.Process.Pid, r.duck.file() }
 
-// Lines runs any statement on an engine, after Measure, and returns its rows as answer.Result.Lines does.
+// Lines runs any statement on an engine, after Measure, and returns Scree's rows or the lines that DuckDB prints.
 func (r *Runner) Lines(ctx context.Context, engine int, text string) ([]string, error) {
 	if engine == 0 {
 		return tpch.Rows(ctx, r.server.conn, text)
 	}
-	rows, err := r.duck.exec(ctx, text)
-	return (&answer.Result{Rows: rows}).Lines(), err
+	printed, err := r.duck.output(ctx, text)
+	return strings.Split(strings.TrimSuffix(printed, "\n"), "\n"), err
 }
 
 // Measure runs each query on the engines in turn.
