@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/raftstore/raftsim"
 	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 // TestColumns runs columnar replicas under chaos, while clients change a table and its index. Every columnar scan must return what
@@ -74,6 +75,7 @@ func (wl *tableWorkload) run() error {
 	if err := wl.await("scans from columns alone", wl.scanAllReplicas); err != nil {
 		return err
 	}
+	c.markScanned()
 	if err := w.Run("deltas to be merged", time.Minute, c.deltasAreEmpty); err != nil {
 		return err
 	}
@@ -144,11 +146,24 @@ func (wl *tableWorkload) repeat(name string, pause time.Duration, act func(*clie
 func (c *cluster) deltasAreEmpty() bool {
 	for _, n := range c.nodes {
 		for _, g := range n.columns.store.Segments(nil, nil) {
-			// A scan of fewer rows does not count as one, and only scanned segments are merged when idle.
-			if g.DeltaLocks > 0 || g.DeltaRows > 0 && g.Rows >= columnsRowsMin {
+			if g.DeltaRows+g.DeltaLocks > 0 {
 				return false
 			}
 		}
 	}
 	return true
+}
+
+// markScanned reports a large scan of every key space. A store may have too few rows for its own scans to count, and an idle store
+// merges only what is scanned.
+func (c *cluster) markScanned() {
+	for _, m := range c.Machines() {
+		n := c.nodes[m.ID]
+		for _, g := range n.columns.store.Segments(nil, nil) {
+			if space, ok := replicas.SpaceAt(g.Start); ok {
+				large := replicas.ScanCounts{RowsSkipped: columnsRowsMin}
+				n.columns.endpoint.Replicas().NoteScan([]replicas.KeySpace{space}, nil, large)
+			}
+		}
+	}
 }
