@@ -92,19 +92,25 @@ func (l *writeLoop) tellMerged(msg *raft_serverpb.RaftMessage, target *metapb.Re
 
 // onMerged removes a peer whose region was merged into target, unless the target's peer here has still to take its data.
 func (l *writeLoop) onMerged(p *peer, target *metapb.Region) {
-	if peerOnStore(target, l.store.cfg.StoreID) != nil {
-		t := l.store.regions.get(target.Id)
-		if t != nil && t.initialized() {
-			if at := t.region.Load().RegionEpoch; isBehind(at, target.RegionEpoch) || sameEpoch(at, target.RegionEpoch) {
-				return
-			}
-		} else if m, err := l.store.disk.loadTombstone(target); err != nil || m == nil {
-			return // a split will make it
-		}
+	if l.mayTakeSource(target) {
+		return
 	}
 	confVer := uint64(0)
 	if r := p.region.Load(); r != nil {
 		confVer = r.RegionEpoch.ConfVer
 	}
 	l.destroy(p, confVer)
+}
+
+// mayTakeSource reports whether the peer of target on this store may still apply a CommitMerge at the epoch of target.
+func (l *writeLoop) mayTakeSource(target *metapb.Region) bool {
+	if peerOnStore(target, l.store.cfg.StoreID) == nil {
+		return false
+	}
+	if t := l.store.regions.get(target.Id); t != nil && t.initialized() {
+		at := t.region.Load().RegionEpoch
+		return isBehind(at, target.RegionEpoch) || sameEpoch(at, target.RegionEpoch)
+	}
+	m, err := l.store.disk.loadTombstone(target)
+	return err != nil || m == nil // a split will make it
 }

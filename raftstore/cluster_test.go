@@ -130,6 +130,10 @@ func (d *driver) id() uint64 {
 
 func (d *driver) RegionByID(context.Context, uint64) (*metapb.Region, error) { return nil, nil }
 
+func (d *driver) ScanRegions(context.Context, []byte, []byte) ([]*pdpb.Region, error) {
+	return nil, nil
+}
+
 func (d *driver) AskBatchSplit(_ context.Context, region *metapb.Region, n int) ([]*pdpb.SplitID, error) {
 	ids := make([]*pdpb.SplitID, n)
 	for i := range ids {

@@ -174,6 +174,8 @@ type Placement interface {
 	AskBatchSplit(ctx context.Context, region *metapb.Region, n int) ([]*pdpb.SplitID, error)
 	// RegionByID returns the region with an id as its leader reported it last, nil if none has.
 	RegionByID(ctx context.Context, id uint64) (*metapb.Region, error)
+	// ScanRegions returns the known regions that overlap [start, end), in key order. An empty end is no bound.
+	ScanRegions(ctx context.Context, start, end []byte) ([]*pdpb.Region, error)
 	// ReportSplit tells the regions that a split resulted in, in key order.
 	ReportSplit(ctx context.Context, regions []*metapb.Region)
 }
@@ -285,6 +287,9 @@ func (noTransport) SendSnapshot(_ *raft_serverpb.RaftMessage, src SnapshotSource
 }
 func (noPlacement) RegionHeartbeat(*pdpb.RegionHeartbeatRequest)               {}
 func (noPlacement) RegionByID(context.Context, uint64) (*metapb.Region, error) { return nil, nil }
+func (noPlacement) ScanRegions(context.Context, []byte, []byte) ([]*pdpb.Region, error) {
+	return nil, nil
+}
 func (noPlacement) AskBatchSplit(context.Context, *metapb.Region, int) ([]*pdpb.SplitID, error) {
 	return nil, errNoPlacement
 }

@@ -330,14 +330,17 @@ func (p *peer) tickLost() {
 	}
 }
 
-// askPlacement destroys the peer if the placement driver knows a later membership without it. region is what the peer knows.
+// askPlacement destroys the peer if the placement driver knows a later membership without it, or that its region is gone. region is
+// what the peer knows.
 func (p *peer) askPlacement(region *metapb.Region) {
 	now, err := p.store.placement.RegionByID(p.store.sup.ctx, p.regionID)
 	if err != nil {
 		p.store.log.Debug("cannot ask for a region", "region", p.regionID, "err", err)
 		return
 	}
-	if now.GetRegionEpoch().GetConfVer() > region.RegionEpoch.ConfVer && peerByID(now, p.id) == nil {
+	if now == nil {
+		p.removeIfOrphan(region)
+	} else if now.GetRegionEpoch().GetConfVer() > region.RegionEpoch.ConfVer && peerByID(now, p.id) == nil {
 		p.loop.post(func(l *writeLoop) { l.dismiss(p, now.RegionEpoch.ConfVer) })
 	}
 }

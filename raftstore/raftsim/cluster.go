@@ -1,6 +1,7 @@
 package raftsim
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -413,6 +414,17 @@ func (p placement) RegionByID(ctx context.Context, id uint64) (*metapb.Region, e
 	}
 	_, status := p.c.Leader(id)
 	return status.Region, nil
+}
+
+// ScanRegions implements raftstore.Placement.
+func (p placement) ScanRegions(_ context.Context, start, end []byte) (regions []*pdpb.Region, err error) {
+	for _, led := range p.c.Led() {
+		r := led.Region
+		if (len(end) == 0 || bytes.Compare(r.StartKey, end) < 0) && (len(r.EndKey) == 0 || bytes.Compare(start, r.EndKey) < 0) {
+			regions = append(regions, &pdpb.Region{Region: r})
+		}
+	}
+	return regions, nil
 }
 
 // ReportSplit implements raftstore.Placement.

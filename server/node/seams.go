@@ -35,6 +35,10 @@ func (p *placement) RegionByID(ctx context.Context, id uint64) (*metapb.Region, 
 	return p.pd.RegionByID(ctx, id)
 }
 
+func (p *placement) ScanRegions(ctx context.Context, start, end []byte) ([]*pdpb.Region, error) {
+	return p.pd.ScanRegions(ctx, start, end, 0)
+}
+
 func (p *placement) ReportSplit(ctx context.Context, regions []*metapb.Region) {
 	if err := p.pd.ReportSplit(ctx, regions); err != nil {
 		p.log.Warn("cannot report a split to the placement driver; heartbeats will", "err", err)

@@ -250,6 +250,14 @@ func (n *node) RegionByID(ctx context.Context, id uint64) (*metapb.Region, error
 	return r.GetRegion(), err
 }
 
+// ScanRegions implements raftstore.Placement.
+func (n *node) ScanRegions(_ context.Context, start, end []byte) ([]*pdpb.Region, error) {
+	if n.c.lacksDriver(n.m.ID) {
+		return nil, errSilent
+	}
+	return n.c.pd.ScanRegions(start, end, 0)
+}
+
 // ReportSplit implements raftstore.Placement.
 func (n *node) ReportSplit(_ context.Context, regions []*metapb.Region) {
 	if !n.c.lacksDriver(n.m.ID) { // else heartbeats will tell
