@@ -22,8 +22,8 @@ func TestFlashbackTwins(t *testing.T) {
 		store, _ := newManager(t)
 		rapid.Check(t, func(rt *rapid.T) {
 			tw := newTwins(rt, store)
-			for range rapid.IntRange(1, 30).Draw(rt, "requests") {
-				tw.step()
+			if !tw.steps() {
+				return
 			}
 			for i := range 1 + uint64(tw.n0(2, "flashbacks")) {
 				tw.flashback((100 + 100*i) << 18)

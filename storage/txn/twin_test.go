@@ -24,13 +24,9 @@ func TestTwins(t *testing.T) {
 	for range twinSeeds / 100 {
 		store, _ := newManager(t)
 		rapid.Check(t, func(rt *rapid.T) {
-			tw := newTwins(rt, store)
-			for range rapid.IntRange(1, 30).Draw(rt, "requests") {
-				if tw.step(); tw.diverged {
-					return
-				}
+			if tw := newTwins(rt, store); tw.steps() {
+				tw.compareStates()
 			}
-			tw.compareStates()
 		})
 	}
 }
@@ -103,6 +99,16 @@ func (tw *twins) some(list ...uint64) []uint64 {
 		}
 	}
 	return out
+}
+
+// steps sends some requests, and reports whether the two can still be compared.
+func (tw *twins) steps() bool {
+	for range rapid.IntRange(1, 30).Draw(tw.T, "requests") {
+		if tw.step(); tw.diverged {
+			return false
+		}
+	}
+	return true
 }
 
 func (tw *twins) step() {
