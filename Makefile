@@ -227,7 +227,7 @@ bench: release tools bin/bench ## Scree beside MariaDB, Galera and DuckDB; rewri
 	bin/bench -statements -time 1s -rounds 3 $(PUBLISH) statements
 	bin/bench -beyond-memory 2000000 $(PUBLISH) beyond-memory
 	bin/bench -bulk 200000 -topology nodes $(PUBLISH) bulk
-	$(MAKE) bench-analytics
+	$(MAKE) -o release -o bin/bench bench-analytics # linking again would mark the version as modified
 
 bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about three hours
 	GOGC=100 $(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./internal/simd ./storage/... ./raftstore/... ./coprocessor/...
