@@ -2,6 +2,7 @@ package agg
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,6 +35,7 @@ var (
 type cells struct {
 	long    bool // among them strings and numbers that need all of a word, or more
 	letters bool // no NULLs, and all strings have one byte
+	zeros   bool // all numbers are 0, so that keys of many columns differ in little
 }
 
 // genCell makes a value, and the text that values share that are one group.
@@ -42,12 +44,15 @@ func genCell(t *rapid.T, ft *tipb.FieldType, c cells) (datum.Datum, string) {
 		return datum.Datum{}, "NULL"
 	}
 	n := rapid.Int64Range(-3, 3).Draw(t, "n")
+	if c.zeros {
+		n = 0
+	}
 	switch ft {
 	case realType:
 		return datum.NewFloat64(float64(n)), fmt.Sprint(n)
 	case binType, foldedType:
 		if c.letters {
-			s := rapid.SampledFrom([]string{"a", "b", " ", "0"}).Draw(t, "s")
+			s := rapid.SampledFrom([]string{"b", "c", " ", "0"}).Draw(t, "s")
 			return datum.NewString(s), "'" + strings.TrimRight(s, " ")
 		}
 		s := rapid.SampledFrom([]string{"", "a", "b", "ab", "abc", "\x00", "seven77"}).Draw(t, "s")
@@ -99,8 +104,9 @@ func TestGrouperAgainstMap(t *testing.T) {
 	all := []*tipb.FieldType{intType, unsignedType, realType, wideType, widestType, binType, foldedType, dateType, datetimeType}
 	small := []*tipb.FieldType{intType, unsignedType, binType, dateType, datetimeType}
 	rapid.Check(t, func(t *rapid.T) {
-		from := rapid.SampledFrom([][]*tipb.FieldType{all, small}).Draw(t, "all types or those of small keys")
-		types := rapid.SliceOfN(rapid.SampledFrom(from), 1, 5).Draw(t, "types")
+		from := rapid.SampledFrom([][]*tipb.FieldType{all, small, small[:3]}).Draw(t, "all types or those of small keys")
+		width := maxPackedColumns + 1 - rapid.IntRange(0, maxPackedColumns).Draw(t, "width") // rapid prefers small numbers
+		types := rapid.SliceOfN(rapid.SampledFrom(from), rapid.SampledFrom([]int{1, width}).Draw(t, "least"), width).Draw(t, "types")
 		g, err := NewGrouper(types)
 		require.NoError(t, err)
 		forAggregation := rapid.Bool().Draw(t, "for aggregation")
@@ -111,10 +117,10 @@ func TestGrouperAgainstMap(t *testing.T) {
 		require.NoError(t, err)
 		numbers, hashes := map[string]uint32{}, map[string]uint64{}
 		var first []string
-		long := false
+		long, zeros := false, rapid.Bool().Draw(t, "zeros")
 		for range rapid.IntRange(1, 4).Draw(t, "batches") {
 			long = long || rapid.IntRange(0, 3).Draw(t, "long") == 0
-			cols, texts := genBatch(t, types, cells{long, rapid.Bool().Draw(t, "letters")})
+			cols, texts := genBatch(t, types, cells{long, rapid.Bool().Draw(t, "letters"), zeros})
 			got := g.Group(cols, len(texts), nil)
 			require.Len(t, got, len(texts))
 			for i, h := range hasher.Hash(cols, len(texts), nil) {
@@ -144,9 +150,22 @@ func TestGrouperAgainstMap(t *testing.T) {
 			finding.Go(func() error { return checkFound(cols, texts, g.Finder().Find(cols, len(texts), nil), numbers) })
 		}
 		require.NoError(t, finding.Wait())
-		cols, texts := genBatch(t, types, cells{long: true})
+		cols, texts := genBatch(t, types, cells{long: true, zeros: zeros})
 		require.NoError(t, checkFound(cols, texts, g.Find(cols, len(texts), nil), numbers))
 	})
+}
+
+// Strings of one byte stay apart even if their lane is too narrow for a byte, as with six or more columns.
+func TestLettersInNarrowLanes(t *testing.T) {
+	for n := 1; n <= maxPackedColumns+1; n++ {
+		g, err := NewGrouper(slices.Repeat([]*tipb.FieldType{binType}, n))
+		require.NoError(t, err)
+		b := column.NewBuilder(binType, 0)
+		for _, letter := range []string{"b", "c"} {
+			require.NoError(t, datum.NewString(letter).AppendTo(b))
+		}
+		require.Equal(t, []uint32{0, 1}, g.Group(slices.Repeat([]arrow.Array{b.Detach()}, n), 2, nil), "%d columns", n)
+	}
 }
 
 // checkFound tells what was found that a map of the keys' texts says otherwise of.

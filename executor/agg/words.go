@@ -154,7 +154,7 @@ func (g *Grouper) packLetters(cols []arrow.Array) bool {
 	if len(cols) != 2 {
 		return false
 	}
-	first, second := g.cols[0].letters(cols[0]), g.cols[1].letters(cols[1])
+	first, second := g.cols[0].letters(cols[0], g.lanes[0]), g.cols[1].letters(cols[1], g.lanes[1])
 	if first == nil || second == nil {
 		return false
 	}
@@ -168,10 +168,11 @@ func (g *Grouper) packLetters(cols []arrow.Array) bool {
 	return true
 }
 
-// letters are the values of a column of strings of one byte each, without NULLs; nil of any other.
-func (c *keyColumn) letters(a arrow.Array) []byte {
+// letters are the values of a column of strings of one byte each, without NULLs; nil of any other, or if they do not fit the
+// lane.
+func (c *keyColumn) letters(a arrow.Array, l lane) []byte {
 	s, ok := a.(*array.Binary)
-	if !ok || s.NullN() > 0 || !oneByteEach(s.ValueOffsets()) {
+	if !ok || l.stringMax() == 0 || s.NullN() > 0 || !oneByteEach(s.ValueOffsets()) {
 		return nil
 	}
 	data := s.ValueBytes()
@@ -224,7 +225,7 @@ func (c *keyColumn) packStrings(out []uint64, l lane, a *array.Binary, mark bool
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	longest := l.stringMax()
 	top := 8 * uint(longest)
-	if letters := c.letters(a); letters != nil {
+	if letters := c.letters(a, l); letters != nil {
 		one := uint64(1) << top
 		for i, b := range letters[:len(out)] {
 			out[i] |= (one | uint64(b)) << (l.shift & 63)
