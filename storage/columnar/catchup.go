@@ -2,6 +2,7 @@ package columnar
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -117,10 +118,15 @@ func (c *catchUp) flush() error {
 	}
 	err := c.d.applyLog(&c.log, true)
 	c.log.reset()
-	if err == nil && c.d.size().bytes > c.bytesMax { // decoded rows may be larger than their records
+	return cmp.Or(err, c.checkMemory()) // decoded rows may be larger than their records
+}
+
+// checkMemory follows each change of the delta. One that does not fit would be discarded at once, and attached again forever.
+func (c *catchUp) checkMemory() error {
+	if c.d.size().bytes > c.bytesMax {
 		return ErrNoMemory
 	}
-	return err
+	return nil
 }
 
 // readCollected compares the keys of the base with those that the row store still has at the base's timestamp, and reports whether
@@ -153,7 +159,7 @@ func (c *catchUp) readCollected() (missing bool, err error) {
 		}
 		deletes, err := m.match(&keys, r)
 		if err == nil && len(deletes) > 0 {
-			missing, err = true, c.d.apply(deletes)
+			missing, err = true, cmp.Or(c.d.apply(deletes), c.checkMemory())
 		}
 		if err == nil {
 			err = c.pacer.Yield(c.ctx)

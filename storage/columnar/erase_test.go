@@ -52,6 +52,22 @@ func TestCollectedDeletes(t *testing.T) {
 	}
 }
 
+// A new base replaces one whose collected deletes do not fit in memory.
+func TestCollectedDeletesBeyondBudget(t *testing.T) {
+	f := newTable(t, 200, Options{DeltaMax: 4000})
+	f.loadAll("value")
+	f.s.Detach(tableStart, tableEnd)
+	var removals []storage.Modify
+	for i, putTS := 1, f.clock; i < 200; i++ {
+		removals = append(removals, f.deleteForCollection(i, putTS)...)
+	}
+	erased := f.s.Erasing(removals)
+	f.writeRows(removals)
+	erased()
+	f.loadAll("value")
+	require.Equal(t, "B", f.shape("value"))
+}
+
 // A base from between the two timestamps of a span does not outlive it, not even through a crash. Others do.
 func TestExpiringSpans(t *testing.T) {
 	for name, c := range map[string]struct {
