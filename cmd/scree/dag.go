@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -78,6 +79,8 @@ func runDAG(ctx context.Context, f dagFlags, out, errOut io.Writer) (err error) 
 	}
 	var docs []*dagjson.Document
 	switch {
+	case len(bytes.TrimSpace(text)) == 0:
+		err = errors.New("the input is empty; EXPLAIN prints no DAG request for a query that reads no table")
 	case len(f.ranges) > 0:
 		docs, err = binaryDocument(text, f.ranges)
 	case !directplan.IsPlan(text):
@@ -186,6 +189,9 @@ func (c *dagCommand) checkDocuments(ctx context.Context, docs []*dagjson.Documen
 	}
 	var problems []string
 	for _, doc := range docs {
+		if err := doc.Runnable(); err != nil {
+			return err
+		}
 		problems = append(problems, directplan.Check(tables, doc)...)
 	}
 	return c.reportProblems(problems)

@@ -52,6 +52,18 @@ type Document struct {
 	Keyspaces bool
 	// Snapshot is the timestamp at which to read, or 0 for a new one. Raw keys have none.
 	Snapshot uint64
+	// Lacks names what the gateway adds to the request when it runs the query. Such a request is for reading and editing: as it is,
+	// it would return other rows.
+	Lacks string
+}
+
+// Runnable returns an error if the request is incomplete.
+func (d *Document) Runnable() error {
+	if d.Lacks == "" {
+		return nil
+	}
+	return fmt.Errorf(`the request for %q lacks %s, so it would return other rows than in its query; `+
+		`complete it and remove the member "lacks", or send a plan`, d.Table, d.Lacks)
 }
 
 type rangeJSON struct {
@@ -61,6 +73,7 @@ type rangeJSON struct {
 
 type documentJSON struct {
 	Table     string            `json:"table"`
+	Lacks     string            `json:"lacks,omitempty"`
 	Ranges    []rangeJSON       `json:"ranges"`
 	DAG       json.RawMessage   `json:"dag"`
 	Fields    []json.RawMessage `json:"fields,omitempty"`
@@ -76,6 +89,7 @@ func Marshal(d *Document) ([]byte, error) {
 	}
 	doc := documentJSON{
 		Table: d.Table, Ranges: make([]rangeJSON, len(d.Ranges)), Raw: d.Raw, Keyspaces: d.Keyspaces, Snapshot: d.Snapshot,
+		Lacks: d.Lacks,
 	}
 	for i, r := range d.Ranges {
 		doc.Ranges[i] = rangeJSON{hex.EncodeToString(r.Start), hex.EncodeToString(r.End)}
@@ -132,7 +146,9 @@ func UnmarshalAll(text []byte) (docs []*Document, err error) {
 }
 
 func (doc *documentJSON) decode() (*Document, error) {
-	d := &Document{Table: doc.Table, DAG: &tipb.DAGRequest{}, Raw: doc.Raw, Keyspaces: doc.Keyspaces, Snapshot: doc.Snapshot}
+	d := &Document{
+		Table: doc.Table, DAG: &tipb.DAGRequest{}, Raw: doc.Raw, Keyspaces: doc.Keyspaces, Snapshot: doc.Snapshot, Lacks: doc.Lacks,
+	}
 	if doc.Raw && doc.Snapshot != 0 {
 		return nil, fmt.Errorf("%w: raw keys have no snapshots", ErrInvalid)
 	}

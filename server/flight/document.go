@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/codec/arrowtype"
 	"github.com/scree-db/scree/executor/dagjson"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // documentInfo describes DAG requests in JSON as one endpoint for each region. A ticket is the request itself, with fewer ranges
@@ -61,6 +63,9 @@ func (l *ticketList) addDocument(ctx context.Context, doc dagjson.Document, meta
 	}
 	if len(parts) == 0 {
 		parts = []*part{{ranges: whole}}
+	}
+	if kvclient.IsDescending(doc.DAG) { // as DoGet returns the rows
+		slices.Reverse(parts)
 	}
 	for _, p := range parts {
 		doc.Ranges = make([]dagjson.Range, len(p.ranges))

@@ -217,7 +217,7 @@ func (q *Query) Columns() (names []string, types []*tipb.FieldType) {
 
 // Documents returns the DAG requests that the query sends. There are two if it reads through an index.
 func (q *Query) Documents() ([]*dagjson.Document, error) {
-	texts, err := q.plan.ExplainDAG()
+	texts, err := q.plan.ExplainDAG(nil)
 	if err != nil {
 		return nil, err
 	}

@@ -59,6 +59,9 @@ func PrepareDocuments(ctx context.Context, client *kvclient.Client, docs []*dagj
 				return nil, err
 			}
 		}
+		if err := doc.Runnable(); err != nil {
+			return nil, &Error{Err: err}
+		}
 		if doc.Snapshot > now { // the stores would choose later commit timestamps above it
 			return nil, &Error{"snapshot", fmt.Errorf("%d is in the future", doc.Snapshot)}
 		}

@@ -155,7 +155,7 @@ func TestBroadcastDocuments(t *testing.T) {
 	w := newStar(t, nil, nil, nil)
 	q, err := w.plan("SELECT COUNT(*) FROM f JOIN d ON f.a = d.x JOIN e ON f.b = e.x")
 	require.NoError(t, err)
-	docs, err := q.ExplainDAG()
+	docs, err := q.ExplainDAG(nil)
 	require.NoError(t, err)
 	require.Len(t, docs, 3)
 	require.Equal(t, 2, strings.Count(docs[0], `"exchangeReceiver"`), docs[0])
@@ -171,7 +171,7 @@ func TestScanOrder(t *testing.T) {
 	} {
 		q, err := w.plan(sql)
 		require.NoError(t, err)
-		docs, err := q.ExplainDAG()
+		docs, err := q.ExplainDAG(nil)
 		require.NoError(t, err)
 		require.Contains(t, strings.ReplaceAll(docs[0], " ", ""), fmt.Sprintf(`"keepOrder":%t`, kept), sql)
 	}

@@ -47,6 +47,6 @@ func planAny(w *world, stmt ast.StmtNode) {
 	p, err := Optimize(w.context(), stmt)
 	if err == nil {
 		p.ExplainRows(nil)
-		_, _ = p.ExplainDAG() // an error is fine here, a panic is not
+		_, _ = p.ExplainDAG(nil) // an error is fine here, a panic is not
 	}
 }

@@ -77,7 +77,7 @@ func (w *world) script(d *datadriven.TestData) string {
 			return explainText(q)
 		}
 		if d.Cmd == "dag" {
-			docs, err := q.ExplainDAG()
+			docs, err := q.ExplainDAG(nil)
 			if err != nil {
 				return errorText(err)
 			}

@@ -2,12 +2,15 @@ package session
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/sql-gateway/exec/explain"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
@@ -15,6 +18,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // explanation runs EXPLAIN, EXPLAIN ANALYZE and, for DESCRIBE, SHOW COLUMNS.
@@ -53,6 +57,9 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 	if stats != nil {
 		stats.Statement = e.describeWaits()
 	}
+	if format == "dag" {
+		layout = explain.DAGLayout(e.addTransaction)
+	}
 	t, err := layout(e.of.Query, stats)
 	if err != nil {
 		return nil, err
@@ -60,9 +67,23 @@ func (e explanation) run(stmt *ast.ExplainStmt) (*result, error) {
 	if format == "dag" && !e.of.IsOneDAG() {
 		e.s.warn("Note", mysql.ErrUnknown, "The DAG requests are only a fragment of the query: "+
 			"the gateway merges their results and runs the operators that EXPLAIN shows with the task root. "+
-			"Values that they provide, such as the result of a subquery, are NULL or missing in the requests")
+			`A request that needs values from them names those as "lacks"`)
 	}
 	return memoryResult(t)
+}
+
+// addTransaction gives a DAG request the timestamp of a historical read, and marks it if the query would see uncommitted changes.
+func (e explanation) addTransaction(doc *dagjson.Document) {
+	if historical := e.s.txn.Snapshot(); historical != nil {
+		doc.Snapshot = historical.TS
+	}
+	txn := e.s.txn.Current()
+	inChangedTable := func(r dagjson.Range) bool {
+		return txn.HasWrites(kvclient.KeyRange(tablekey.TableRange(tablekey.TableID(r.Start))))
+	}
+	if txn != nil && doc.Lacks == "" && slices.ContainsFunc(doc.Ranges, inChangedTable) {
+		doc.Lacks = "the uncommitted changes of its transaction"
+	}
 }
 
 // describeExplain gives the columns of EXPLAIN and DESCRIBE.

@@ -90,15 +90,15 @@ func (s *Snapshot) newSelectQuery(
 		return nil, nil, fmt.Errorf("encode DAG request: %w", err)
 	}
 	tasks, err := s.c.Tasks(ctx, s.c.NewBackoff(), ranges)
-	q := &selectQuery{s: s, tp: tp, data: data, encoding: plan.EncodeType, desc: isDescending(plan)}
+	q := &selectQuery{s: s, tp: tp, data: data, encoding: plan.EncodeType, desc: IsDescending(plan)}
 	if q.desc {
 		slices.Reverse(tasks)
 	}
 	return q, tasks, err
 }
 
-// isDescending reports whether the DAG scans in descending order.
-func isDescending(plan *tipb.DAGRequest) bool {
+// IsDescending reports whether the DAG scans in descending order.
+func IsDescending(plan *tipb.DAGRequest) bool {
 	isDesc := func(e *tipb.Executor) bool { return e.GetTblScan().GetDesc() || e.GetIdxScan().GetDesc() }
 	return slices.ContainsFunc(plan.Executors, isDesc) || isDesc(plan.RootExecutor)
 }

@@ -1,6 +1,7 @@
 package plans
 
 import (
+	"database/sql/driver"
 	"fmt"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/internal/net/certificate"
 )
@@ -95,6 +97,78 @@ func (c *cluster) testDocuments(t *testing.T) {
 		require.Equal(t, codes.InvalidArgument, status.Code(err), problem)
 	}
 	c.testAccessOfDocuments(t, request)
+	c.testOrderOfEndpoints(t)
+	c.testIncompleteDocuments(t)
+	c.testHistoricalDocuments(t)
+}
+
+func (c *cluster) testOrderOfEndpoints(t *testing.T) {
+	const query = "SELECT id FROM towns ORDER BY id DESC"
+	info, err := c.flightInfo(t, c.node, c.explain(t, query))
+	require.NoError(t, err)
+	require.Greater(t, len(info.Endpoint), 1)
+	require.Equal(t, map[string][]string{"0": c.sqlRows(t, query)}, c.readEndpoints(t, info))
+}
+
+// explainAfter is explain in a session that has run some statements.
+func (c *cluster) explainAfter(t *testing.T, query string, statements ...string) string {
+	conn, err := c.sql.Conn(t.Context())
+	require.NoError(t, err)
+	defer func() { // no other test may get the session
+		require.ErrorIs(t, conn.Raw(func(any) error { return driver.ErrBadConn }), driver.ErrBadConn)
+	}()
+	for _, statement := range statements {
+		_, err := conn.ExecContext(t.Context(), statement)
+		require.NoError(t, err, statement)
+	}
+	var request string
+	require.NoError(t, conn.QueryRowContext(t.Context(), "EXPLAIN FORMAT='dag' "+query).Scan(&request))
+	return request
+}
+
+// A request that the gateway completes at run time is refused, because it would return other rows.
+func (c *cluster) testIncompleteDocuments(t *testing.T) {
+	c.Exec("CREATE TABLE ports (id INT PRIMARY KEY, k INT, name VARCHAR(10), KEY (k))",
+		"INSERT INTO ports VALUES (1, 1, 'Åbo'), (2, 2, 'Köln')")
+	const all, change = "SELECT name FROM ports", "DELETE FROM ports WHERE id = 1"
+	for _, incomplete := range [][2]string{
+		{c.explain(t, "SELECT name FROM ports FORCE INDEX (k) WHERE k = 2"), "the keys"},
+		{c.explain(t, "SELECT /*+ INL_JOIN(p) */ name FROM towns t JOIN ports p ON p.id = t.size"), "the keys"},
+		{c.explain(t, all+" WHERE id = (SELECT MIN(size) FROM towns)"), "a value"},
+		{c.explain(t, all+" WHERE name > (SELECT MIN(city) FROM towns)"), "a value"},
+		{c.explain(t, "SELECT (SELECT city FROM towns WHERE size > k ORDER BY city LIMIT 1) FROM ports"), "a value"},
+		{c.explain(t, "SELECT COUNT(*) FROM parts JOIN towns ON parts.k = towns.size"), "the rows of the other side"},
+		{c.explainAfter(t, all, "BEGIN", change), "the uncommitted changes"},
+		{c.explainAfter(t, "SELECT * FROM scratch", "CREATE TEMPORARY TABLE scratch (id INT)"), "the rows of a temporary table"},
+	} {
+		_, err := c.flightInfo(t, c.node, incomplete[0])
+		require.ErrorContains(t, err, "lacks "+incomplete[1], incomplete[0])
+		require.Equal(t, codes.InvalidArgument, status.Code(err))
+	}
+	rows, err := c.runAtStore(t, c.node, c.explainAfter(t, all, "BEGIN", "DELETE FROM towns WHERE id = 1"))
+	require.NoError(t, err)
+	require.Equal(t, []string{"Åbo", "Köln"}, rows, "changes of other tables do not matter")
+}
+
+func (c *cluster) testHistoricalDocuments(t *testing.T) {
+	const query = "SELECT city FROM towns"
+	txn, err := c.sql.Begin()
+	require.NoError(t, err)
+	var ts uint64
+	require.NoError(t, txn.QueryRow("SELECT @@tidb_current_ts FROM towns LIMIT 1").Scan(&ts))
+	require.NoError(t, txn.Rollback())
+	want := c.sqlRows(t, query+" ORDER BY id")
+	c.Exec("UPDATE towns SET city = 'Łódź'")
+	rows, err := c.runAtStore(t, c.node, c.explainAfter(t, query, fmt.Sprint("SET tidb_snapshot = ", ts)))
+	require.NoError(t, err)
+	require.Equal(t, want, rows)
+
+	asOf := fmt.Sprintf(" AS OF TIMESTAMP TIDB_PARSE_TSO(%d)", ts)
+	for _, request := range []string{c.explainAfter(t, query+asOf), c.explainAfter(t, query, "START TRANSACTION READ ONLY"+asOf)} {
+		doc, err := dagjson.Unmarshal([]byte(request))
+		require.NoError(t, err)
+		require.Equal(t, tso.Physical(ts), tso.Physical(doc.Snapshot))
+	}
 }
 
 // testAccessOfDocuments shows that a store, which reads with its own rights, applies those of its client.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
+	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -130,7 +131,7 @@ var layouts = map[string]Layout{
 	"named": func(q *exec.Query, stats *exec.RunStats) (*show.Result, error) {
 		return explainTable(q.ExplainNamed(stats)), nil
 	},
-	"dag": explainDAG,
+	"dag": DAGLayout(nil),
 	"tidb_json": func(q *exec.Query, stats *exec.RunStats) (*show.Result, error) {
 		text, err := q.ExplainJSON(stats)
 		return explainText(text), err
@@ -162,11 +163,14 @@ func explainText(text string) *show.Result {
 	return t
 }
 
-func explainDAG(q *exec.Query, _ *exec.RunStats) (*show.Result, error) {
-	t := show.NewResult("DAG")
-	docs, err := q.ExplainDAG()
-	for _, d := range docs {
-		t.Add(d)
+// DAGLayout is the format dag, with the argument of exec.Query.ExplainDAG.
+func DAGLayout(amend func(*dagjson.Document)) Layout {
+	return func(q *exec.Query, _ *exec.RunStats) (*show.Result, error) {
+		t := show.NewResult("DAG")
+		docs, err := q.ExplainDAG(amend)
+		for _, d := range docs {
+			t.Add(d)
+		}
+		return t, err
 	}
-	return t, err
 }

@@ -10,12 +10,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
-	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
-	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // RunStats collects what a run of a plan did: Query.Analyze fills it, ExplainRows shows it.
@@ -430,101 +426,4 @@ func formatBytes(n int64) string {
 		return strconv.FormatFloat(float64(n)/(1<<10), 'f', 2, 64) + " KB"
 	}
 	return strconv.FormatInt(n, 10) + " Bytes"
-}
-
-// ExplainDAG renders EXPLAIN FORMAT='dag': one JSON document (executor/dagjson) per request. Values of scalar subqueries
-// and of index joins are not known yet, nor are the rows of receivers: the documents have NULL, the whole table and no rows
-// there.
-func (q *Query) ExplainDAG() ([]string, error) {
-	if q.LowHandles != nil { // a client does not verify that assumption
-		return q.Fallback.ExplainDAG()
-	}
-	o := &opener{query: q, plan: q.Ctx, binds: map[*scalar.Column]*scalar.Expr{}, asRead: q.givesAsRead(), env: &executor.Env{Expr: q.Ctx.Expr}}
-	for _, s := range q.Scalars {
-		for _, c := range s.Out {
-			o.binds[c] = &scalar.Expr{Kind: scalar.KindConst, Type: c.Type, Coercion: 6}
-		}
-	}
-	var docs []string
-	var visit func(p physical.Node) error
-	visit = func(p physical.Node) error {
-		if r, ok := p.(*physical.Reader); ok && r.Exchanges() != nil {
-			for _, x := range r.Exchanges() {
-				if err := visit(x.Reader); err != nil {
-					return err
-				}
-			}
-		}
-		if r, ok := p.(*physical.Reader); ok {
-			if r.Exchanges() == nil {
-				own, err := o.documents(r)
-				if err != nil {
-					return err
-				}
-				docs = append(docs, own...)
-			}
-			for _, j := range r.Joins() {
-				if err := visit(j.Right); err != nil {
-					return err
-				}
-			}
-			return nil
-		}
-		if a, ok := p.(*physical.Apply); ok {
-			for c := range logical.FreeColumns(a.Node.Right) {
-				o.binds[c] = &scalar.Expr{Kind: scalar.KindConst, Type: c.Type, Coercion: 6}
-			}
-		}
-		for _, k := range p.Inputs() {
-			if err := visit(k); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	for _, s := range q.Scalars {
-		if err := visit(s.Plan); err != nil {
-			return nil, err
-		}
-	}
-	for _, s := range q.Shared {
-		if err := visit(s.Plan); err != nil {
-			return nil, err
-		}
-	}
-	return docs, visit(q.Root)
-}
-
-// documents returns the requests of a reader.
-func (o *opener) documents(r *physical.Reader) (texts []string, err error) {
-	path := *r.Scan.Path
-	for _, p := range path.Parts {
-		if p.Outer != nil {
-			path.Parts = nil
-			break
-		}
-	}
-	ranges, _ := o.bindPath(&path).Ranges()
-	req, err := o.request(r, r.Child, r.Cols, ranges)
-	if err != nil {
-		return nil, err
-	}
-	groups := [][]kvclient.KeyRange{req.Ranges}
-	if len(req.Ranges) > 0 && len(path.Parts) == len(r.Scan.Path.Parts) {
-		if groups, err = o.requestRanges(r, req); err != nil {
-			return nil, err
-		}
-	}
-	for _, group := range groups {
-		doc := &dagjson.Document{Table: req.Table.DB + "." + req.Table.Name, DAG: req.DAG, Fields: req.Fields}
-		for _, kr := range group {
-			doc.Ranges = append(doc.Ranges, dagjson.Range{Start: kr.Start, End: kr.End})
-		}
-		text, err := dagjson.Marshal(doc)
-		if err != nil {
-			return nil, err
-		}
-		texts = append(texts, string(text))
-	}
-	return texts, nil
 }

@@ -36,6 +36,8 @@ type opener struct {
 	env   *executor.Env
 	plan  *scalar.Context
 	binds map[*scalar.Column]*scalar.Expr
+	// usesBinds is set when an expression takes a value of binds. It is nil except for ExplainDAG.
+	usesBinds *bool
 	// filters are the key lists of the joins above.
 	filters map[*physical.KeyFilter]*scalar.Expr
 	// keys are those of filters that have too many for a list.
@@ -320,7 +322,11 @@ func rowOf(b executor.Batch, i int, fields []*tipb.FieldType) []datum.Datum {
 
 // bind gives an expression the values of parameters and outer references.
 func (o *opener) bind(e *scalar.Expr) *scalar.Expr {
-	bound := e.Bind(o.query.Values()).Substitute(o.binds)
+	valued := e.Bind(o.query.Values())
+	bound := valued.Substitute(o.binds)
+	if bound != valued && o.usesBinds != nil {
+		*o.usesBinds = true
+	}
 	if bound != e {
 		o.noteVariation()
 	}
