@@ -76,3 +76,27 @@ OK, 1 rows affected
 10	10	7	8
 20	7	8	8
 21	\N	7	\N
+
+# An update sets an AUTO_INCREMENT column to 0 for DEFAULT, also in its partition and its indexes.
+sql
+CREATE TABLE zero (id BIGINT NOT NULL AUTO_INCREMENT PRIMARY KEY, v INT) PARTITION BY KEY (id) PARTITIONS 3;
+INSERT INTO zero VALUES (1, 1), (374, 2);
+UPDATE zero SET id = DEFAULT, v = id + 5 WHERE id = 1;
+SELECT * FROM zero WHERE id = 0;
+INSERT INTO zero VALUES (374, 3) ON DUPLICATE KEY UPDATE id = DEFAULT;
+CREATE TABLE zero_key (v INT PRIMARY KEY, id INT NOT NULL AUTO_INCREMENT, UNIQUE (id));
+INSERT INTO zero_key (v) VALUES (1), (2);
+INSERT INTO zero_key (v) VALUES (1) ON DUPLICATE KEY UPDATE id = DEFAULT;
+UPDATE zero_key SET id = DEFAULT WHERE v = 2;
+SELECT * FROM zero_key WHERE id = 0
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 1 rows affected
+0	5
+ERROR 1062
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 2 rows affected
+ERROR 1062
+1	0

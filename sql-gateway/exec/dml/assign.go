@@ -90,6 +90,10 @@ func (as *assignments) apply(now []datum.Datum, rowIdx int, columns columnReader
 			if err := as.tg.setDefault(now, a.column, as.conv); err != nil {
 				return err
 			}
+			// Only an insert generates a value. NULL would be stored as 0 in keys, but choose the partition of NULL.
+			if f := as.tg.fields[a.column]; a.column == as.tg.autoInc && f.NotNull {
+				now[a.column] = convert.ImplicitDefault(&f.Field)
+			}
 			continue
 		}
 		d, ft, err := a.compute(as.tg.env, rowIdx, columns)
