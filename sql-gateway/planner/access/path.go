@@ -144,7 +144,10 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 			p.Cost = math.Min(p.Cost, rows*cost.MaxCoveringShare)
 		}
 		p.Cost += f.lockCost(rows, p)
-		if total := p.Cost + p.longFilterCost(s); total < bar || s.Hints.Forces(ix) {
+		// As in MySQL, one value of a unique key is looked up, however small the table is. A scan may find two such rows, if the
+		// transaction has reused a value that its snapshot still has.
+		total := p.Cost + p.longFilterCost(s)
+		if p.unique && !best.unique || p.unique == best.unique && total < bar || s.Hints.Forces(ix) {
 			best, bar = p, total
 		}
 	}
