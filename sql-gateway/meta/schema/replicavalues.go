@@ -61,7 +61,17 @@ func (a *Alteration) retypesInputs(old *Table, c *Column) bool {
 // replicaMayCopy reports whether InnoDB may copy the table row by row for the alteration, instead of changing it in place.
 func (a *Alteration) replicaMayCopy(old *Table) bool {
 	return a.Moves || len(a.Reorganized) > 0 || a.NewChecks() || !slices.Equal(a.Table.handleIDs(), old.handleIDs()) ||
-		!ChangesColumnsInPlace(old, a.Table)
+		!ChangesColumnsInPlace(old, a.Table) || restatesStored(old, a.Table)
+}
+
+// restatesStored reports whether the replica may get a CHANGE COLUMN for a stored column. MariaDB may then copy the table, even if the
+// expression is the same.
+func restatesStored(old, altered *Table) bool {
+	kept := slices.DeleteFunc(slices.Clone(altered.Named()), func(c *Column) bool { return old.ColumnByID(c.ID) == nil })
+	reordered := !slices.IsSortedFunc(kept, func(a, b *Column) int { return old.ColumnByID(a.ID).Offset - old.ColumnByID(b.ID).Offset })
+	return slices.ContainsFunc(kept, func(c *Column) bool {
+		return c.IsStored() && (reordered || explicitColumnText(c) != explicitColumnText(old.ColumnByID(c.ID)))
+	})
 }
 
 // ChangesColumnsInPlace reports whether InnoDB is certain to change the columns of old into those of altered without copying rows.

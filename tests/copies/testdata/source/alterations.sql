@@ -95,6 +95,13 @@ CREATE TABLE t (k INT, s VARCHAR(9), a VARCHAR(9) AS (LPAD(s, 5, '')) STORED);
 INSERT INTO t (k, s) VALUES (1, 'a');
 ALTER TABLE t MODIFY k BIGINT;
 
+-- case: moved_stored_column
+-- only: MariaDB
+SET time_zone = '+05:45';
+CREATE TABLE t (k INT, ts TIMESTAMP NULL, g DATETIME AS (ts) STORED);
+INSERT INTO t (k, ts) VALUES (1, '2020-01-01 12:00:00');
+ALTER TABLE t MODIFY k INT AFTER g;
+
 -- case: reencoded_inputs
 CREATE TABLE t (s VARCHAR(9), l INT AS (LENGTH(s)) STORED, a INT AS (s = 'a') STORED) COLLATE latin1_bin;
 INSERT INTO t (s) VALUES ('ü'), ('A');
