@@ -64,11 +64,12 @@ func (a *Alteration) replicaMayCopy(old *Table) bool {
 		!ChangesColumnsInPlace(old, a.Table) || restatesStored(old, a.Table)
 }
 
-// restatesStored reports whether the replica may get a CHANGE COLUMN for a stored column. MariaDB may then copy the table, even if the
-// expression is the same.
+// restatesStored reports whether the replica may get a CHANGE COLUMN for a stored column. MariaDB may then copy the table, even
+// if the expression is the same.
 func restatesStored(old, altered *Table) bool {
 	kept := slices.DeleteFunc(slices.Clone(altered.Named()), func(c *Column) bool { return old.ColumnByID(c.ID) == nil })
-	reordered := !slices.IsSortedFunc(kept, func(a, b *Column) int { return old.ColumnByID(a.ID).Offset - old.ColumnByID(b.ID).Offset })
+	byOldOffset := func(a, b *Column) int { return old.ColumnByID(a.ID).Offset - old.ColumnByID(b.ID).Offset }
+	reordered := !slices.IsSortedFunc(kept, byOldOffset)
 	return slices.ContainsFunc(kept, func(c *Column) bool {
 		return c.IsStored() && (reordered || explicitColumnText(c) != explicitColumnText(old.ColumnByID(c.ID)))
 	})
