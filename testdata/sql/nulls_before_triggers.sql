@@ -97,3 +97,22 @@ OK, 0 rows affected
 ERROR 1048
 OK, 2 rows affected
 1	0	\N	0
+
+# Only an insert generates an AUTO_INCREMENT value for NULL.
+sql
+CREATE TABLE counted (id INT PRIMARY KEY, c INT NOT NULL AUTO_INCREMENT, r INT, UNIQUE (c));
+INSERT INTO counted (id) VALUES (1), (2);
+CREATE TRIGGER counted_before BEFORE UPDATE ON counted FOR EACH ROW SET NEW.c = IF(NEW.r = 1, NULL, NEW.c);
+UPDATE counted SET r = 1;
+UPDATE counted SET c = r;
+INSERT INTO counted (id, c) VALUES (1, 1) ON DUPLICATE KEY UPDATE r = 1;
+SELECT * FROM counted ORDER BY id
+----
+OK, 0 rows affected
+OK, 2 rows affected
+OK, 0 rows affected
+ERROR 1048
+ERROR 1048
+ERROR 1048
+1	1	\N
+2	2	\N

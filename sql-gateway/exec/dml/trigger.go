@@ -6,7 +6,6 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -103,7 +102,7 @@ func (in *inserter) beforeInsert(ctx context.Context) (touched []bool, err error
 		if generates && AutoIncrementValue(r[in.tg.autoInc]) == 0 {
 			r[in.tg.autoInc] = datum.Datum{}
 		}
-		if err := in.tg.fillNulls(r, in.maker.conv, in.maker.isNamed, tr.given); err != nil {
+		if err := in.tg.fillNulls(r, in.maker.conv, in.maker.isNamed, tr.given, in.tg.autoInc); err != nil {
 			return nil, err
 		}
 	}
@@ -128,10 +127,11 @@ func (tg *target) pendingNulls(r []datum.Datum) (columns []int) {
 
 // fillNulls handles the NULLs that remain in NOT NULL columns after the BEFORE triggers. Each is an error, or becomes the implicit
 // default with a warning. named marks the columns that the statement supplies values for. given lists those that were NULL
-// before the triggers, which are treated as if there were no triggers.
-func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bool, given []int) error {
+// before the triggers, which are treated as if there were no triggers. generates is the column in which NULL asks for an
+// AUTO_INCREMENT value, or -1.
+func (tg *target) fillNulls(r []datum.Datum, conv *convert.Converter, named []bool, given []int, generates int) error {
 	for i, f := range tg.fields {
-		if !r[i].IsNull() || !f.NotNull || f.Generated != nil || f.ft.Flag&column.FlagAutoIncr != 0 {
+		if !r[i].IsNull() || !f.NotNull || f.Generated != nil || i == generates {
 			continue
 		}
 		r[i] = convert.ImplicitDefault(&f.Field)
@@ -210,7 +210,7 @@ func (tr *triggers) beforeUpdate(
 	if err := tr.run(ctx, schema.Before, schema.OnUpdate, was, now); err != nil {
 		return nil, err
 	}
-	if err := tr.tg.fillNulls(now, conv, tr.allColumns, tr.given); err != nil {
+	if err := tr.tg.fillNulls(now, conv, tr.allColumns, tr.given, -1); err != nil {
 		return nil, err
 	}
 	if tr.tg.sameAssignable(was, now) { // the triggers have restored the row, but not its generated columns
