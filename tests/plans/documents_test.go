@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
 	"github.com/pingcap/tipb/go-tipb"
@@ -100,6 +101,21 @@ func (c *cluster) testDocuments(t *testing.T) {
 	c.testOrderOfEndpoints(t)
 	c.testIncompleteDocuments(t)
 	c.testHistoricalDocuments(t)
+	c.testDocumentsOfSearches(t)
+}
+
+func (c *cluster) testDocumentsOfSearches(t *testing.T) {
+	c.Exec("CREATE TABLE spots (id INT PRIMARY KEY, e VECTOR(2) NOT NULL, VECTOR INDEX ((VEC_L2_DISTANCE(e))))",
+		"INSERT INTO spots VALUES (1, '[1,1]'), (2, '[5,1]')", "CREATE TABLE notes (s TEXT, FULLTEXT (s)) COLLATE utf8mb4_0900_ai_ci")
+	request := c.explain(t, "SELECT id FROM spots ORDER BY VEC_L2_DISTANCE(e, '[5,1]') LIMIT 1")
+	require.Contains(t, request, "TypeVector")
+	rows, err := c.runAtStore(t, c.node, request)
+	require.NoError(t, err)
+	require.Len(t, rows, 1)
+	require.Regexp(t, "^2", rows[0])
+	for _, line := range c.sqlRows(t, "EXPLAIN ANALYZE FORMAT='tree' SELECT s FROM notes WHERE MATCH (s) AGAINST ('école')") {
+		require.True(t, utf8.ValidString(line) && strings.Contains(line, "\uFFFD"), "%q", line)
+	}
 }
 
 func (c *cluster) testOrderOfEndpoints(t *testing.T) {

@@ -150,7 +150,7 @@ func explainTable(header []string, rows [][]string) *show.Result {
 	for _, row := range rows {
 		vals := make([]any, len(row))
 		for i, v := range row {
-			vals[i] = v
+			vals[i] = validText(v)
 		}
 		t.Add(vals...)
 	}
@@ -159,9 +159,12 @@ func explainTable(header []string, rows [][]string) *show.Result {
 
 func explainText(text string) *show.Result {
 	t := show.NewResult("EXPLAIN")
-	t.Add(text)
+	t.Add(validText(text))
 	return t
 }
+
+// validText replaces the bytes that a client could not decode. A range may show binary keys, such as those of a FULLTEXT index.
+func validText(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
 // DAGLayout is the format dag, with the argument of exec.Query.ExplainDAG.
 func DAGLayout(amend func(*dagjson.Document)) Layout {
