@@ -217,7 +217,7 @@ func testReusedUniqueValue(t *testing.T, at *site) {
 			"SELECT (SELECT 1 FROM users WHERE email = p.email) FROM payments p": "1",
 		} {
 			do(t, rival, "DELETE FROM users", "INSERT INTO users VALUES (1, 'ä@x', 0), (2, 'b@x', 0)")
-			do(t, reader, "BEGIN", "SELECT * FROM payments")
+			do(t, reader, "ANALYZE TABLE users", "BEGIN", "SELECT * FROM payments") // a scan of so few rows is the cheapest plan
 			do(t, rival, reuse.rival)
 			do(t, reader, reuse.own, "INSERT INTO payments VALUES ('own', 1)")
 			assert.Equal(t, "2", ask(t, reader, "SELECT COUNT(n) FROM users IGNORE INDEX (email) WHERE email = 'ä@x'"), "a scan")

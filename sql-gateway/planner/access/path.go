@@ -146,12 +146,18 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 		p.Cost += f.lockCost(rows, p)
 		// As in MySQL, one value of a unique key is looked up, however small the table is. A scan may find two such rows, if the
 		// transaction has reused a value that its snapshot still has.
-		total := p.Cost + p.longFilterCost(s)
-		if p.unique && !best.unique || p.unique == best.unique && total < bar || s.Hints.Forces(ix) {
+		total, one, bestOne := p.Cost+p.longFilterCost(s), p.findsOneRow(), best.findsOneRow()
+		if one && !bestOne || one == bestOne && total < bar || s.Hints.Forces(ix) {
 			best, bar = p, total
 		}
 	}
 	return best
+}
+
+// findsOneRow reports whether the path has one value, which is not NULL, for each column of a unique key.
+func (p *Path) findsOneRow() bool {
+	isSeveral := func(part Part) bool { return !part.IsPoint() || len(part.Points) != 1 || part.Points[0] == nil }
+	return p.unique || p.union == nil && p.NamesRows() && !slices.ContainsFunc(p.Parts, isSeveral)
 }
 
 // lockedRowsMin is the least size that lockCost assumes of a table. A small one has as many gaps as others want to fill.
