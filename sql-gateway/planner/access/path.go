@@ -82,6 +82,9 @@ type Part struct {
 	suffix bool         // the column is the handle after the columns of an index, see extendByHandle
 }
 
+// hasOneValue reports whether the column is restricted to a single value, which is not NULL.
+func (p *Part) hasOneValue() bool { return p.IsPoint() && len(p.Points) == 1 && p.Points[0] != nil }
+
 // keyColumn is a column of a record or index key.
 type keyColumn struct {
 	Offset int
@@ -156,7 +159,7 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 
 // findsOneRow reports whether the path has one value, which is not NULL, for each column of a unique key.
 func (p *Path) findsOneRow() bool {
-	isSeveral := func(part Part) bool { return !part.IsPoint() || len(part.Points) != 1 || part.Points[0] == nil }
+	isSeveral := func(part Part) bool { return !part.hasOneValue() }
 	return p.unique || p.union == nil && p.NamesRows() && !slices.ContainsFunc(p.Parts, isSeveral)
 }
 
@@ -210,7 +213,7 @@ func (f *Finder) pathFor(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr
 	have := map[int]bool{}
 	for _, part := range p.Parts {
 		if part.IsPoint() {
-			have[part.offset] = len(part.Points) == 1 && part.Points[0] != nil
+			have[part.offset] = part.hasOneValue()
 		}
 	}
 	if cost.CoversUnique(s.Table, have) {
