@@ -70,7 +70,8 @@ type span struct {
 	batch Batch // of the log's columns
 	// of each row: its partition, its peers, and the number of its peers among those of the partition, from 1.
 	partFrom, partTo, peerFrom, peerTo, peerNo []int64
-	// from and to are the frame; it is empty where from is not less than to. Both ascend.
+	// from and to are the frame; it is empty where from is not less than to. Both ascend in the spans that a function of the
+	// frame receives; see frameLanes.
 	from, to []int64
 }
 

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -14,7 +15,9 @@ import (
 // frame places the frame of each row: rows counted from it (ROWS), or rows whose key is in a range about its own (RANGE).
 type frame struct {
 	start, end frameBound
-	places     []int64 // scratch of place
+	places     []int64     // scratch of place
+	lanes      *frameLanes // nil: both bounds ascend from row to row
+	partFrom   int64       // the partition of the last placed row
 }
 
 // frameBound is one end of a frame.
@@ -22,11 +25,18 @@ type frameBound struct {
 	tp     boundType
 	follow bool // FOLLOWING, else PRECEDING
 	rows   int64
-	// RANGE: value is the place of what the keys are compared with; keys are read by a cursor that never goes back.
-	key   *windowKey
-	value int
-	keys  *cursor
-	row   int64 // all rows of its partition before it lie before the bound
+	// RANGE: value is the place of what the keys are compared with.
+	key      *windowKey
+	value    int
+	descends bool        // see mayDescend
+	searches []keySearch // more than one only if the bound descends
+}
+
+// keySearch finds the rows of ascending bounds. It never goes back.
+type keySearch struct {
+	keys *cursor
+	row  int64  // all rows of its partition before it lie before the bound
+	time uint64 // the last bound, if that is a time and may descend
 }
 
 type boundType uint8
@@ -65,6 +75,9 @@ func (w *window) newFrame(d *tipb.WindowFrame) (*frame, error) {
 	if f.start.tp == boundUnbounded && f.start.follow || f.end.tp == boundUnbounded && !f.end.follow {
 		return nil, &UnsupportedError{What: "window frame that begins at its end"}
 	}
+	if f.start.descends || f.end.descends {
+		f.lanes = new(frameLanes)
+	}
 	return f, nil
 }
 
@@ -97,7 +110,7 @@ func (w *window) newValueBound(b *frameBound, e *tipb.Expr) error {
 	if !sameForm(ft, b.key.ft) {
 		return &UnsupportedError{What: "window frame of a range of another type than its order"}
 	}
-	b.keys = w.log.newCursor()
+	b.descends, b.searches = mayDescend(e, ft, b.follow), []keySearch{{keys: w.log.newCursor()}}
 	return nil
 }
 
@@ -142,7 +155,11 @@ func (f *frame) place(ctx context.Context, s *span) error {
 	if err := f.start.place(ctx, s, s.from, false); err != nil {
 		return err
 	}
-	return f.end.place(ctx, s, s.to, true)
+	if err := f.end.place(ctx, s, s.to, true); err != nil || f.lanes == nil {
+		return err
+	}
+	f.partFrom = s.partFrom[n-1]
+	return f.lanes.assign(s)
 }
 
 // place finds the bounds of a span's rows: the first row of the frame, or, of an end, the first row behind it.
@@ -181,22 +198,31 @@ func pick(second bool, a, b int64) int64 {
 }
 
 // search finds the first row of i's partition whose key is not before the bound, or, of an end, is behind it. A row whose
-// key is NULL has its peers as its frame; a bound that is NULL is beyond all values.
+// key is NULL has its peers as its frame. A bound that is NULL is beyond all values, but a PRECEDING one does not go back behind
+// that of an earlier row, as in MySQL.
 func (b *frameBound) search(ctx context.Context, s *span, i int, end bool) (int64, error) {
-	values := s.batch.Cols[b.value]
+	values, first := s.batch.Cols[b.value], &b.searches[0]
 	switch {
 	case s.batch.Cols[b.key.place].IsNull(i):
-		return pick(end, s.peerTo[i], s.peerFrom[i]), nil
+		first.row, first.time = pick(end, s.peerTo[i], s.peerFrom[i]), b.earliest()
+		return first.row, nil
 	case values.IsNull(i):
-		return pick(b.follow, s.partTo[i], s.partFrom[i]), nil
+		return pick(b.follow, s.partTo[i], max(first.row, s.partFrom[i])), nil
+	}
+	k := first
+	if times, ok := values.(*array.Uint64); ok && b.descends {
+		if k = b.searchFor(times.Value(i), s.partFrom[i]); k == nil {
+			return 0, errUnorderedFrame()
+		}
 	}
 	stop := s.partTo[i]
 	if !b.follow {
 		stop = s.peerTo[i] // the rest may not be known
 	}
-	for b.row = max(b.row, s.partFrom[i]); b.row < stop; b.row++ {
-		batch, at, err := b.keys.at(b.row)
-		if b.row%interruptEvery == 0 {
+	for k.row = max(k.row, s.partFrom[i]); k.row < stop; k.row++ {
+		batch, at, err := k.keys.at(k.row)
+		if k.row%interruptEvery == 0 {
+			k.keys.forget(k.row)
 			err = errors.Join(err, ctx.Err())
 		}
 		if err != nil {
@@ -206,16 +232,43 @@ func (b *frameBound) search(ctx context.Context, s *span, i int, end bool) (int6
 			break
 		}
 	}
-	return b.row, nil
+	return k.row, nil
 }
 
-// keepFrom is the first row that a bound may look at from now on.
+// earliest is a time that no other precedes in the order of the key.
+func (b *frameBound) earliest() uint64 {
+	if b.key.desc {
+		return math.MaxUint64
+	}
+	return 0
+}
+
+// searchFor returns the first search that has not passed a time in the partition that begins at partFrom. It adds one if necessary,
+// and returns nil if there are too many.
+func (b *frameBound) searchFor(time uint64, partFrom int64) *keySearch {
+	for n := range b.searches {
+		if k := &b.searches[n]; k.row <= partFrom || k.time == time || k.time < time != b.key.desc {
+			k.time = time
+			return k
+		}
+	}
+	if len(b.searches) == lanesMax {
+		return nil
+	}
+	b.searches = append(b.searches, keySearch{keys: b.searches[0].keys.log.newCursor(), time: time})
+	return &b.searches[len(b.searches)-1]
+}
+
+// keepFrom is the first row that a bound, or a lane, may look at from now on.
 func (f *frame) keepFrom(next int64) int64 {
 	for _, b := range [2]*frameBound{&f.start, &f.end} {
-		if b.tp == boundValue {
-			b.keys.forget(b.row)
-			next = min(next, b.row)
+		for _, k := range b.searches {
+			k.keys.forget(k.row)
+			next = min(next, k.row)
 		}
+	}
+	if f.lanes != nil {
+		return f.partFrom
 	}
 	return next
 }

@@ -39,6 +39,9 @@ func (w *window) compile(d *tipb.Window, env *Env) (err error) {
 		if err != nil {
 			return err
 		}
+		if HasFrame(f.Tp) && w.frame.lanes != nil {
+			fn = w.inLanes(f, fn, env)
+		}
 		w.funcs = append(w.funcs, fn)
 		w.fields = append(w.fields, f.FieldType)
 		w.ahead.join(ahead)
