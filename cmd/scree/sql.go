@@ -10,12 +10,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/cmd/scree/internal/shell"
+	"github.com/scree-db/scree/codec/arrowtype"
 )
 
 // newSQLCommand makes `scree sql`.
 func newSQLCommand() *cobra.Command {
 	var to login
 	var db, format string
+	var decimal128 bool
 	o := shell.Options{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, HistoryFile: shell.DefaultHistoryFile()}
 	cmd := &cobra.Command{
 		Use:   "sql [DATABASE] [STATEMENTS]",
@@ -35,8 +37,11 @@ func newSQLCommand() *cobra.Command {
 			if o.Spreadsheet && o.Format != shell.CSV {
 				return errors.New("--spreadsheet needs --format csv")
 			}
-			if o.Decimal128 && o.Format != shell.Parquet {
+			if decimal128 && o.Format != shell.Parquet {
 				return errors.New("--decimal128 needs --format parquet")
+			}
+			if cmd.Flags().Changed("decimal128") {
+				o.Decimals = arrowtype.NarrowingOf(&decimal128)
 			}
 			if o.Server, err = to.config(cmd.Context()); err != nil {
 				return err
@@ -54,7 +59,8 @@ func newSQLCommand() *cobra.Command {
 	f.BoolVarP(&o.Raw, "raw", "r", false, "with --batch, print values without escaping")
 	f.BoolVarP(&o.NoNames, "skip-column-names", "N", false, "with --batch, omit the column names")
 	f.BoolVar(&o.Spreadsheet, "spreadsheet", false, "with --format csv, put ' before text that begins with =, +, - or @")
-	f.BoolVar(&o.Decimal128, "decimal128", false, "with --format parquet, limit decimals to 38 digits, for Polars and DuckDB")
+	f.BoolVar(&decimal128, "decimal128", false,
+		"with --format parquet, limit all decimals to 38 digits, or with =false none (default: computed ones that fit)")
 	f.BoolVarP(&o.Force, "force", "f", false, "continue after a statement fails")
 	return cmd
 }

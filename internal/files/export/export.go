@@ -23,6 +23,8 @@ type Column struct {
 	// Unsigned is valid only for integer types.
 	Unsigned         bool
 	Precision, Scale int64 // for DECIMAL; time and floating-point types also have a scale
+	// Computed is set for a DECIMAL that is not a column of a table.
+	Computed bool
 }
 
 // ColumnsOf describes the columns of the current result set.
@@ -36,16 +38,26 @@ func ColumnsOf(rows *sql.Rows) ([]Column, error) {
 		out[i].Name = t.Name()
 		out[i].Kind, out[i].Unsigned = strings.CutPrefix(t.DatabaseTypeName(), "UNSIGNED ")
 		out[i].Precision, out[i].Scale, _ = t.DecimalSize()
-		if out[i].Kind == "DECIMAL" && hasUnsignedFlag(rows, i) { // the driver has subtracted a sign from the column's length
-			out[i].Precision++
+		if out[i].Kind != "DECIMAL" {
+			continue
+		}
+		flags := flagsOf(rows, i)
+		if out[i].Computed = flags&binaryFlag != 0; flags&unsignedFlag != 0 {
+			out[i].Precision++ // the driver has subtracted a sign from the column's length
 		}
 	}
 	return out, nil
 }
 
-// hasUnsignedFlag reports whether the definition of column i has the protocol's UNSIGNED flag. The driver's API has the flag only
-// for integers, so this reads its unexported fields. It returns false if they are not as expected.
-func hasUnsignedFlag(rows *sql.Rows, i int) bool {
+// Flags of a column's definition in the protocol. A number has binaryFlag if it is not a column of a table.
+const (
+	unsignedFlag = 32
+	binaryFlag   = 128
+)
+
+// flagsOf returns the flags of column i. The driver's API lacks them, so this reads its unexported fields. It returns 0 if they are
+// not as expected.
+func flagsOf(rows *sql.Rows, i int) uint64 {
 	field := func(v reflect.Value, name string) reflect.Value {
 		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
 			v = v.Elem()
@@ -57,11 +69,12 @@ func hasUnsignedFlag(rows *sql.Rows, i int) bool {
 	}
 	columns := field(field(field(reflect.ValueOf(rows), "rowsi"), "rs"), "columns")
 	if columns.Kind() != reflect.Slice || i >= columns.Len() {
-		return false
+		return 0
 	}
-	const unsignedFlag = 32
-	flags := field(columns.Index(i), "flags")
-	return flags.CanUint() && flags.Uint()&unsignedFlag != 0
+	if flags := field(columns.Index(i), "flags"); flags.CanUint() {
+		return flags.Uint()
+	}
+	return 0
 }
 
 // Numeric reports whether the column holds numbers, which are right-aligned.

@@ -2,11 +2,9 @@ package export
 
 import (
 	"bufio"
-	"bytes"
 	"database/sql"
 	"errors"
 	"fmt"
-	"math/big"
 	"reflect"
 	"time"
 	"unicode/utf8"
@@ -16,6 +14,8 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/file"
 	"github.com/apache/arrow/go/v17/parquet/metadata"
 	"github.com/apache/arrow/go/v17/parquet/schema"
+
+	"github.com/scree-db/scree/codec/arrowtype"
 )
 
 // A row group is buffered in memory and written when it reaches either limit.
@@ -26,62 +26,78 @@ const (
 
 // parquetWriter writes a Parquet file whose column types match those of the result.
 type parquetWriter struct {
-	out        *bufio.Writer
-	decimal128 bool
-	columns    []Column
-	values     []parquetColumn
-	file       *file.Writer
-	rows       int
-	bytes      int
+	out     *bufio.Writer
+	options ParquetOptions
+	names   []string
+	values  []parquetColumn
+	fields  schema.FieldList // those of decimals are nil until the file begins
+	file    *file.Writer     // nil until the first row group is complete
+	rows    int
+	bytes   int
 }
 
-// NewParquet returns a Writer of a Parquet file. Write errors are left in out. With decimal128, wide decimals are declared with
-// Decimal128Digits, and a value that needs more is an error.
-func NewParquet(out *bufio.Writer, decimal128 bool) Writer {
-	return &parquetWriter{out: out, decimal128: decimal128}
+// ParquetOptions are the settings of NewParquet.
+type ParquetOptions struct {
+	// Decimals selects the wide decimals that are declared with 38 digits; see decimalColumn.declare.
+	Decimals arrowtype.Narrowing
+	// Warn receives a message for each column that some programs cannot read exactly.
+	Warn func(message string)
 }
 
-// Decimal128Digits is the highest precision that Polars, DuckDB and Spark read as a decimal.
-const Decimal128Digits = 38
-
-// WideDecimal reports whether the column is a decimal of more than Decimal128Digits.
-func (c Column) WideDecimal() bool { return c.Kind == "DECIMAL" && c.Precision > Decimal128Digits }
+// NewParquet returns a Writer of a Parquet file. Write errors are left in out.
+func NewParquet(out *bufio.Writer, o ParquetOptions) Writer {
+	return &parquetWriter{out: out, options: o}
+}
 
 // Head implements Writer.
 func (p *parquetWriter) Head(columns []Column) (err error) {
-	p.columns = columns
-	fields := make(schema.FieldList, len(columns))
-	for i, name := range uniqueNames(columns) {
-		if !utf8.ValidString(name) {
-			return fmt.Errorf("column name %q: %w", name, errNotUTF8)
+	p.names, p.values, p.fields = uniqueNames(columns), make([]parquetColumn, len(columns)), make(schema.FieldList, len(columns))
+	for i, c := range columns {
+		switch name := p.names[i]; {
+		case !utf8.ValidString(name):
+			err = fmt.Errorf("column name %q: %w", name, errNotUTF8)
+		case c.Kind == "DECIMAL":
+			p.values[i] = newDecimalColumn(c, p.options.Decimals)
+		case c.Vector():
+			p.values[i] = new(vectorColumn)
+			p.fields[i], err = vectorNode(name)
+		default:
+			var t storageType
+			p.values[i], t = parquetType(c)
+			p.fields[i], err = t.node(name)
 		}
-		c := columns[i]
-		if p.decimal128 && c.WideDecimal() {
-			c.Precision = Decimal128Digits
-		}
-		var values parquetColumn
-		if values, fields[i], err = parquetField(name, c); err != nil {
+		if err != nil {
 			return err
 		}
-		p.values = append(p.values, values)
 	}
-	root, err := schema.NewGroupNode("schema", parquet.Repetitions.Required, fields, -1)
+	return nil
+}
+
+// begin starts the file, unless that has happened. complete means that no rows follow the buffered ones.
+func (p *parquetWriter) begin(complete bool) (err error) {
+	if p.file != nil {
+		return nil
+	}
+	for i, values := range p.values {
+		d, ok := values.(*decimalColumn)
+		if !ok {
+			continue
+		}
+		if p.fields[i], err = d.declare(complete).node(p.names[i]); err != nil {
+			return err
+		}
+		if d.precision > narrowDigits && p.options.Decimals != arrowtype.NarrowNone {
+			p.options.Warn(fmt.Sprintf("column %s is DECIMAL(%d,%d): DuckDB reads more than %d digits as DOUBLE, and Polars and Spark "+
+				"refuse them. Use the option decimal128, or CAST it AS CHAR", p.names[i], d.precision, d.scale, narrowDigits))
+		}
+	}
+	root, err := schema.NewGroupNode("schema", parquet.Repetitions.Required, p.fields, -1)
 	if err != nil {
 		return err
 	}
 	props := parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Zstd))
 	p.file = file.NewParquetWriter(deferredErrorWriter{p.out}, root, file.WithWriterProps(props))
 	return nil
-}
-
-func parquetField(name string, c Column) (parquetColumn, schema.Node, error) {
-	if c.Vector() {
-		node, err := vectorNode(name)
-		return new(vectorColumn), node, err
-	}
-	values, t := parquetType(c)
-	node, err := schema.NewPrimitiveNodeLogical(name, parquet.Repetitions.Optional, t.logical, t.physical, t.length, -1)
-	return values, node, err
 }
 
 // deferredErrorWriter hides write errors from the Parquet library, which panics on them. The underlying bufio.Writer keeps the
@@ -98,9 +114,9 @@ func (u deferredErrorWriter) Write(b []byte) (int, error) {
 func (p *parquetWriter) Row(cells []sql.RawBytes) error {
 	for i, cell := range cells {
 		if err := p.values[i].add(cell); errors.Is(err, errNotUTF8) {
-			return fmt.Errorf("column %s: %w", p.columns[i].Name, err)
+			return fmt.Errorf("column %s: %w", p.names[i], err)
 		} else if err != nil {
-			return fmt.Errorf("column %s: Parquet cannot represent %s: %w", p.columns[i].Name, cell, err)
+			return fmt.Errorf("column %s: Parquet cannot represent %s: %w", p.names[i], cell, err)
 		}
 		p.bytes += len(cell)
 	}
@@ -111,6 +127,9 @@ func (p *parquetWriter) Row(cells []sql.RawBytes) error {
 }
 
 func (p *parquetWriter) flush() error {
+	if err := p.begin(false); err != nil {
+		return err
+	}
 	p.rows, p.bytes = 0, 0
 	group := p.file.AppendRowGroup()
 	for _, values := range p.values {
@@ -147,30 +166,15 @@ func omitDistinctCount(w file.ColumnChunkWriter) error {
 
 // End implements Writer.
 func (p *parquetWriter) End() error {
+	if err := p.begin(true); err != nil {
+		return err
+	}
 	if p.rows > 0 {
 		if err := p.flush(); err != nil {
 			return err
 		}
 	}
 	return p.file.Close()
-}
-
-// unscaled parses a decimal number and returns it multiplied by 10^scale.
-func unscaled(text []byte, scale int64, precision int32) (*big.Int, error) {
-	whole, fraction, _ := bytes.Cut(text, []byte{'.'})
-	if int64(len(fraction)) > scale {
-		return nil, fmt.Errorf("more than %d digits after the decimal point", scale)
-	}
-	digits := append(bytes.Clone(whole), fraction...)
-	digits = append(digits, bytes.Repeat([]byte{'0'}, int(scale)-len(fraction))...)
-	n, ok := new(big.Int).SetString(string(digits), 10)
-	if !ok {
-		return nil, errors.New("not a number")
-	}
-	if len(new(big.Int).Abs(n).String()) > int(precision) {
-		return nil, fmt.Errorf("more than %d digits: select it with CAST AS DECIMAL(p,s) or AS CHAR", precision)
-	}
-	return n, nil
 }
 
 // timeOfDay parses a TIME as microseconds since midnight. Parquet supports only times of day, whereas MySQL allows intervals of up

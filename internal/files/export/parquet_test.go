@@ -22,7 +22,7 @@ type rawStatistics struct {
 func TestParquetStatistics(t *testing.T) {
 	var data bytes.Buffer
 	out := bufio.NewWriter(&data)
-	w := NewParquet(out, false)
+	w := NewParquet(out, ParquetOptions{})
 	var columns []Column
 	var ones []sql.RawBytes
 	for _, kind := range []string{"INT", "BIGINT", "FLOAT", "DOUBLE", "DECIMAL", "VARCHAR"} {

@@ -2,7 +2,6 @@ package export
 
 import (
 	"bytes"
-	"math/big"
 	"strconv"
 	"time"
 	"unicode/utf8"
@@ -56,6 +55,10 @@ type storageType struct {
 	length   int // of each value, for fixed-length types
 }
 
+func (t storageType) node(name string) (schema.Node, error) {
+	return schema.NewPrimitiveNodeLogical(name, parquet.Repetitions.Optional, t.logical, t.physical, t.length, -1)
+}
+
 func newColumn[T any](
 	read func(cell []byte) (T, error), physical parquet.Type, logical schema.LogicalType, length int,
 ) (parquetColumn, storageType) {
@@ -88,8 +91,6 @@ func parquetType(c Column) (parquetColumn, storageType) {
 	case "DOUBLE":
 		return newColumn(func(cell []byte) (float64, error) { return strconv.ParseFloat(string(cell), 64) },
 			parquet.Types.Double, schema.NoLogicalType{}, 0)
-	case "DECIMAL":
-		return newDecimalColumn(int32(max(c.Precision, c.Scale, 1)), c.Scale)
 	case "DATE":
 		return newColumn(func(cell []byte) (int32, error) {
 			t, err := time.Parse(time.DateOnly, string(cell))
@@ -123,22 +124,4 @@ func readInteger(cell []byte, unsigned bool) (int64, error) {
 		return int64(n), err
 	}
 	return strconv.ParseInt(string(cell), 10, 64)
-}
-
-// newDecimalColumn returns a column that stores decimals as big-endian two's-complement integers, in as many bytes as the precision
-// needs.
-func newDecimalColumn(precision int32, scale int64) (parquetColumn, storageType) {
-	most := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(precision)), nil)
-	length := most.BitLen()/8 + 1
-	modulus := new(big.Int).Lsh(big.NewInt(1), uint(length)*8)
-	return newColumn(func(cell []byte) (parquet.FixedLenByteArray, error) {
-		n, err := unscaled(cell, scale, precision)
-		if err != nil {
-			return nil, err
-		}
-		if n.Sign() < 0 {
-			n.Add(n, modulus)
-		}
-		return n.FillBytes(make([]byte, length)), nil
-	}, parquet.Types.FixedLenByteArray, schema.NewDecimalLogicalType(precision, int32(scale)), length)
 }

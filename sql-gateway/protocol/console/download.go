@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/scree-db/scree/codec/arrowtype"
 	"github.com/scree-db/scree/internal/files/export"
 )
 
@@ -32,7 +33,7 @@ const (
 type downloadRequest struct {
 	Format     string `json:"format"`
 	Name       string `json:"name"` // of the file, without the extension
-	Decimal128 bool   `json:"decimal128"`
+	Decimal128 *bool  `json:"decimal128"`
 	// SQL is run in DB. Earlier are the statements that preceded it in its session.
 	SQL     string   `json:"sql"`
 	DB      string   `json:"db"`
@@ -47,21 +48,19 @@ type downloadStatus struct {
 	Link  string   `json:"link,omitempty"`
 	Rows  *int64   `json:"rows,omitempty"` // the file is complete
 	Error *problem `json:"error,omitempty"`
-	// Warnings are those of the statement, with Rows.
+	// Warnings are those of the statement and of the file, with Rows.
 	Warnings []warning `json:"warnings,omitempty"`
 }
 
 var downloadFormats = map[string]struct {
 	contentType string
-	writer      func(out *bufio.Writer, q *downloadRequest) export.Writer
+	writer      func(out *bufio.Writer, parquet export.ParquetOptions) export.Writer
 }{
-	"csv": {"text/csv; charset=utf-8", func(out *bufio.Writer, _ *downloadRequest) export.Writer {
+	"csv": {"text/csv; charset=utf-8", func(out *bufio.Writer, _ export.ParquetOptions) export.Writer {
 		return export.NewCSV(out, export.CSVOptions{Spreadsheet: true})
 	}},
-	"json": {"application/json", func(out *bufio.Writer, _ *downloadRequest) export.Writer { return export.NewJSON(out) }},
-	"parquet": {"application/vnd.apache.parquet", func(out *bufio.Writer, q *downloadRequest) export.Writer {
-		return export.NewParquet(out, q.Decimal128)
-	}},
+	"json":    {"application/json", func(out *bufio.Writer, _ export.ParquetOptions) export.Writer { return export.NewJSON(out) }},
+	"parquet": {"application/vnd.apache.parquet", export.NewParquet},
 }
 
 // receiver is the request of a link. Its handler leaves w to the download until done receives the outcome.
@@ -158,7 +157,8 @@ func writeDownload(to receiver, q *downloadRequest, source *rowSource) (n int64,
 	to.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name + "." + q.Format}))
 	if outcome = http.NewResponseController(to.w).Flush(); outcome == nil {
 		out := bufio.NewWriterSize(to.w, 1<<16)
-		n, outcome = writeRows(format.writer(out, q), out, source)
+		parquet := export.ParquetOptions{Decimals: arrowtype.NarrowingOf(q.Decimal128), Warn: source.warn}
+		n, outcome = writeRows(format.writer(out, parquet), out, source)
 	}
 	if outcome != nil && to.ctx.Err() != nil {
 		outcome = errors.New("the download was cancelled")

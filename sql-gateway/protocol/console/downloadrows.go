@@ -17,8 +17,14 @@ type rowSource struct {
 	each    func(do func([]sql.RawBytes) error) error
 	cancel  func() // makes each return; safe for concurrent use
 	close   func()
-	// warnings are those of the statement, once each has returned.
+	// warnings are those of the statement, once each has returned, and those of the file.
 	warnings []warning
+}
+
+// warn adds a warning about the file.
+func (s *rowSource) warn(message string) {
+	const codeUnknown = 1105
+	s.warnings = append(s.warnings, warning{Level: "Warning", Code: codeUnknown, Message: message})
 }
 
 // givenRows returns the rows of the request itself.
@@ -96,7 +102,9 @@ func (c *Console) queriedRows(r *http.Request, q *downloadRequest) (*rowSource, 
 			err = rows.Close()
 		}
 		if err == nil {
-			source.warnings, err = ses.warnings(context.WithoutCancel(r.Context()))
+			var warnings []warning
+			warnings, err = ses.warnings(context.WithoutCancel(r.Context()))
+			source.warnings = append(source.warnings, warnings...)
 		}
 		return err
 	}

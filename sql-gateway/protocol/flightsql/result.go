@@ -26,7 +26,7 @@ type result struct {
 	columns *arrowtype.Converter // nil: no result set
 	records chan arrow.Record    // closed when the statement has ended
 
-	decimals narrowing
+	decimals arrowtype.Narrowing
 
 	ctx       context.Context // cancelling it kills the statement
 	cancel    context.CancelFunc
@@ -40,7 +40,7 @@ type result struct {
 	err      error
 }
 
-func newResult(ctx context.Context, contended <-chan struct{}, decimals narrowing) *result {
+func newResult(ctx context.Context, contended <-chan struct{}, decimals arrowtype.Narrowing) *result {
 	r := &result{begun: make(chan struct{}), records: make(chan arrow.Record, 1), contended: contended, decimals: decimals}
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	return r
@@ -147,13 +147,13 @@ func (r *result) schema() *arrow.Schema {
 	return r.columns.Schema()
 }
 
-func converterOf(cols []wire.Column, decimals narrowing) *arrowtype.Converter {
+func converterOf(cols []wire.Column, decimals arrowtype.Narrowing) *arrowtype.Converter {
 	names, types := make([]string, len(cols)), typesOf(cols)
 	for i := range cols {
 		names[i] = cols[i].Name
 	}
 	c := arrowtype.NewConverter(names, types)
-	c.NarrowDecimals(func(i int) bool { return decimals.selects(&cols[i]) })
+	c.NarrowDecimals(func(i int) bool { return decimals.Selects(column.Precision(types[i]), cols[i].OrigTable == "") })
 	return c
 }
 

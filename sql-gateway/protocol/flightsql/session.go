@@ -14,6 +14,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/arrowtype"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -60,7 +61,7 @@ type description struct {
 	paramTypes []*tipb.FieldType // nil where the type cannot be inferred
 	columns    []wire.Column
 	database   string // the default database at the time
-	decimals   narrowing
+	decimals   arrowtype.Narrowing
 }
 
 // openSession connects to the gateway and logs in.

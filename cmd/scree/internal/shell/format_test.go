@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"math"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/codec/arrowtype"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -111,26 +113,36 @@ func TestSpreadsheet(t *testing.T) {
 	require.Equal(t, "'=a,b,c,d,e,f,g,h\n'=1+1,'+49,'-x,'@d,\"' \t=e\",\"f;=1\",-1.5,a-b\n", out.String())
 }
 
+// Computed decimals get 38 digits if they fit. Those that keep more are named on standard error, unless the user has asked for that.
 func TestParquetDecimal128(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
-	write := func(decimal128 bool, value string) (*file.Reader, error) {
-		var out bytes.Buffer
-		o := Options{Server: serverOf(c), Format: Parquet, Decimal128: decimal128, Out: &out}
-		o.Execute = "SELECT CAST('" + value + "' AS DECIMAL(50,2)) AS total"
-		if err := Run(context.Background(), o); err != nil {
-			return nil, err
-		}
-		return file.NewParquetReader(bytes.NewReader(out.Bytes()))
-	}
 	const most = "999999999999999999999999999999999999.99"
-	for decimal128, want := range map[bool]string{false: "Decimal(precision=50, scale=2)", true: "Decimal(precision=38, scale=2)"} {
-		r, err := write(decimal128, "-"+most)
+	printed(t, c, TSV, "USE test; CREATE TABLE wide (n BIGINT, d DECIMAL(40,2)); INSERT INTO wide VALUES (5, -"+most+")")
+	for _, x := range []struct {
+		decimals   arrowtype.Narrowing
+		item, want string
+		warns      bool
+	}{
+		{arrowtype.NarrowSums, "SUM(n)", "precision=38, scale=0", false},
+		{arrowtype.NarrowSums, "SUM(d * 1)", "precision=38, scale=2", false},
+		{arrowtype.NarrowSums, "d - 1", "precision=41, scale=2", true},
+		{arrowtype.NarrowSums, "d", "precision=40, scale=2", true},
+		{arrowtype.NarrowAll, "d", "precision=38, scale=2", false},
+		{arrowtype.NarrowNone, "SUM(n)", "precision=41, scale=0", false},
+	} {
+		var out, errs bytes.Buffer
+		query := "SELECT " + x.item + " AS total FROM test.wide"
+		o := Options{Server: serverOf(c), Format: Parquet, Decimals: x.decimals, Execute: query, Out: &out, Err: &errs}
+		require.NoError(t, Run(t.Context(), o))
+		r, err := file.NewParquetReader(bytes.NewReader(out.Bytes()))
 		require.NoError(t, err)
-		require.Equal(t, want, r.MetaData().Schema.Column(0).LogicalType().String())
+		require.Equal(t, "Decimal("+x.want+")", r.MetaData().Schema.Column(0).LogicalType().String(), x)
+		require.Equal(t, x.warns, strings.HasPrefix(errs.String(), "Warning: column total is DECIMAL"), x)
 		require.NoError(t, r.Close())
 	}
-	_, err := write(true, "1"+most)
-	require.ErrorContains(t, err, "column total: Parquet cannot represent 1"+most+": more than 38 digits")
+	o := Options{Server: serverOf(c), Format: Parquet, Decimals: arrowtype.NarrowAll, Out: new(bytes.Buffer)}
+	o.Execute = "SELECT 1" + most + " AS total"
+	require.ErrorContains(t, Run(t.Context(), o), "column total: Parquet cannot represent 1"+most+": more than 38 digits")
 }
 
 // Parquet has the binary values of floats, and the text formats keep the display decimals.

@@ -6,7 +6,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"slices"
 	"syscall"
 	"time"
 
@@ -20,14 +19,9 @@ func (s *shell) printRows(ctx context.Context, rows *sql.Rows, st statement, sta
 	if err != nil || len(columns) == 0 {
 		return false, err
 	}
-	if i := slices.IndexFunc(columns, export.Column.WideDecimal); i >= 0 && s.format == Parquet && !s.Decimal128 && isTerminal(s.Err) {
-		fmt.Fprintf(s.Err, "Note: column %s has more than %d digits. Use --decimal128 for Polars, DuckDB and Spark.\n",
-			visible(columns[i].Name), export.Decimal128Digits)
-	}
 	for _, c := range columns {
-		if s.format == Parquet && c.Rounded() && !s.quiet {
-			fmt.Fprintf(s.Err, "Warning: the server rounds column %s to %d decimals. CAST it AS DOUBLE for all digits.\n",
-				visible(c.Name), c.Scale)
+		if s.format == Parquet && c.Rounded() {
+			s.warn(fmt.Sprintf("the server rounds column %s to %d decimals. CAST it AS DOUBLE for all digits", c.Name, c.Scale))
 		}
 	}
 	sink, err := s.openSink(ctx)
@@ -155,7 +149,7 @@ func (s *shell) newPrinter(out *bufio.Writer, sink *sink, vertical bool) (export
 		if s.results++; s.results > 1 {
 			return nil, errors.New("a Parquet file holds one result: run one query")
 		}
-		return export.NewParquet(out, s.Decimal128), nil
+		return export.NewParquet(out, export.ParquetOptions{Decimals: s.Decimals, Warn: s.warn}), nil
 	}
 	return nil, fmt.Errorf("unknown format %q", s.format)
 }

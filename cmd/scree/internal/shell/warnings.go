@@ -42,6 +42,13 @@ func (s *shell) printWarnings(ctx context.Context) error {
 	return nil
 }
 
+// warn prints a warning of the shell itself on standard error.
+func (s *shell) warn(message string) {
+	if !s.quiet {
+		fmt.Fprintf(s.Err, "Warning: %s.\n", visible(message))
+	}
+}
+
 // warningSummary counts the warnings of a dump and keeps the first ones.
 type warningSummary struct {
 	count int

@@ -13,7 +13,7 @@ export function downloads(r, origin) {
   const partial = incomplete && !again;
   const status = el("div", { role: "status" });
   const formats = [["CSV", { format: "csv" }], ["JSON", { format: "json" }], ["Parquet", { format: "parquet", decimal128: true }]];
-  if (r.columns.some(wide)) formats.push(["Parquet, decimals beyond 38 digits", { format: "parquet" }]);
+  if (r.columns.some(wide)) formats.push(["Parquet, decimals beyond 38 digits", { format: "parquet", decimal128: false }]);
   const about = partial
     ? `Only what is shown. The statement is not run again because ${r.not_repeatable}.`
     : again ? "All rows. The query runs again, read-only." : `All of the ${several(r.rows.length, "row")}.`;
