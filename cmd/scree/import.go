@@ -58,7 +58,8 @@ func newImport() *cobra.Command {
 			"separator, encoding, column names and types are detected from the whole file, which may be compressed with gzip, zstd,\n" +
 			"bzip2 or xz. Every cell is in the table, or the output says what was left out and why.\n" +
 			"Files may be in S3-compatible storage; credentials come from the usual environment variables or from the URL.\n" +
-			"Files whose names end in .sql, or .sql.gz and the like, are executed as SQL statements.\n\n" +
+			"Files whose names end in .sql, or .sql.gz and the like, are executed as SQL statements. They are parsed first, and refused\n" +
+			"if they are not in MySQL's dialect, or change another database than the one that --database names.\n\n" +
 			"From a running MySQL or MariaDB server, a consistent snapshot of the databases is copied. The cluster then replicates\n" +
 			"from the server's binary log until --switch.",
 		Example: "  scree import people.csv\n  scree import --dry-run people.csv\n" +

@@ -34,6 +34,8 @@ const (
 	clearCommand     = "clear"
 	printCommand     = "print"
 	quitCommand      = "quit"
+	sourceCommand    = "source"
+	useCommand       = "use"
 )
 
 var commands []command
@@ -57,13 +59,13 @@ func init() { // not a variable initializer, because help refers to commands
 		{name: quitCommand, letter: 'q', help: "exit the shell; same as exit or Ctrl-D"},
 		{name: "rehash", letter: '#', help: "reload the names for completion", run: (*shell).rehash},
 		{
-			name: "source", letter: '.', help: "run the statements of a file, which may be compressed",
+			name: sourceCommand, letter: '.', help: "run the statements of a file, which may be compressed",
 			argument: true, run: (*shell).source,
 		},
 		{name: "status", letter: 's', help: "print the connection and server status", run: (*shell).status},
 		{name: "system", letter: '!', help: "run a system shell command", argument: true, terminalOnly: true, run: (*shell).system},
 		{name: "tee", letter: 'T', help: "also write all output to a file", argument: true, terminalOnly: true, run: (*shell).setTee},
-		{name: "use", letter: 'u', help: "choose the default database", argument: true, sql: true, run: (*shell).use},
+		{name: useCommand, letter: 'u', help: "choose the default database", argument: true, sql: true, run: (*shell).use},
 		{name: "warnings", letter: 'W', help: "print warnings after each statement", run: (*shell).warningsOn},
 		{name: "nowarning", letter: 'w', help: "do not print warnings", run: (*shell).warningsOff},
 	}
@@ -96,14 +98,23 @@ func commandByLetter(letter byte) *command {
 
 // runCommand runs a client-side command.
 func (s *shell) runCommand(ctx context.Context, st statement) error {
-	c := commandByName(st.command)
-	if c == nil {
-		return unknownCommandError(st.command)
-	}
-	if c.terminalOnly && !s.typing {
-		return fmt.Errorf("line %d: %s runs only when it is typed at the terminal, not in a file or script", st.line, c.name)
+	c, err := s.commandOf(st)
+	if err != nil {
+		return err
 	}
 	return c.run(s, ctx, st.text)
+}
+
+// commandOf returns the command that st invokes, or an error if it cannot run here.
+func (s *shell) commandOf(st statement) (*command, error) {
+	c := commandByName(st.command)
+	if c == nil {
+		return nil, unknownCommandError(st.command)
+	}
+	if c.terminalOnly && !s.typing {
+		return nil, fmt.Errorf("line %d: %s runs only when it is typed at the terminal, not in a file or script", st.line, c.name)
+	}
+	return c, nil
 }
 
 // psqlCommands maps commands of PostgreSQL's client to their counterparts.
@@ -132,14 +143,19 @@ func (s *shell) help(_ context.Context, _ string) error {
 	return err
 }
 
+// useStatement returns the statement for the argument of the command use.
+func useStatement(name string) string {
+	if !strings.HasPrefix(name, "`") {
+		name = sqlquote.Identifier(name)
+	}
+	return "USE " + name
+}
+
 func (s *shell) use(ctx context.Context, name string) error {
 	if name == "" {
 		return fmt.Errorf("use needs the name of a database")
 	}
-	if name[0] != '`' {
-		name = sqlquote.Identifier(name)
-	}
-	if _, err := s.conn.ExecContext(ctx, "USE "+name); err != nil {
+	if _, err := s.conn.ExecContext(ctx, useStatement(name)); err != nil {
 		return pretty(err)
 	}
 	if err := s.askDatabase(ctx); err != nil {

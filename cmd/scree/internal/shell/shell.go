@@ -18,6 +18,7 @@ import (
 	"github.com/reeflective/readline"
 	"golang.org/x/term"
 
+	"github.com/scree-db/scree/codec/arrowtype"
 	"github.com/scree-db/scree/internal/files/export"
 	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -38,10 +39,12 @@ type Options struct {
 	Raw, NoNames bool
 	// Spreadsheet keeps text in CSV from being evaluated as formulas.
 	Spreadsheet bool
-	// Decimal128 limits decimals in Parquet to 38 digits. A value that needs more is an error.
-	Decimal128 bool
+	// Decimals selects the decimals that Parquet declares with 38 digits.
+	Decimals arrowtype.Narrowing
 	// Dump summarizes the warnings of all statements at the end, and fails if a transaction is still open then.
 	Dump bool
+	// Succeeded, if set, receives the number of statements that have succeeded, without the commands of the shell.
+	Succeeded *int
 	// Force goes on after a statement that failed.
 	Force bool
 	In    *os.File
@@ -74,6 +77,9 @@ func run(ctx context.Context, o Options) error {
 		return err
 	}
 	defer s.close()
+	if o.Succeeded != nil {
+		defer func() { *o.Succeeded = s.succeeded }()
+	}
 	switch {
 	case typed:
 		err = s.interact(ctx)
@@ -107,6 +113,9 @@ type shell struct {
 	names    nameCache
 	depth    int // of files that run each other
 	results  int // that were printed
+	// succeeded counts statements. In a check, they are passed to check instead of the server.
+	succeeded int
+	check     *checkSession
 	// interactive is true for sessions at a terminal, typing while statements come from there and not from a file.
 	interactive, typing bool
 	colors              bool
@@ -307,13 +316,23 @@ var changesNames = map[string]bool{"CREATE": true, "ALTER": true, "DROP": true, 
 
 // runStatement runs a statement of the server or a command of the shell, and prints what it answers.
 func (s *shell) runStatement(ctx context.Context, st statement) error {
-	if st.command != "" {
+	switch {
+	case s.check != nil && st.command != "":
+		return s.check.command(ctx, st)
+	case s.check != nil:
+		err := s.check.statement(ctx, st)
+		s.succeeded++
+		return err
+	case st.command != "":
 		return s.runCommand(ctx, st)
 	}
 	if err := s.dumpWarnings.collect(ctx, s.conn, st.text); err != nil {
 		return err
 	}
 	err := s.execute(ctx, st)
+	if err == nil {
+		s.succeeded++
+	}
 	if !connectionLost(err) {
 		if observed := s.txn.Observe(ctx, s.conn, st.first, err != nil); observed != nil {
 			err = errors.Join(err, observed)

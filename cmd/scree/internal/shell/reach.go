@@ -1,0 +1,177 @@
+package shell
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tidb/pkg/parser/types"
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+)
+
+// reach is what a statement or a stored program may do, as far as its text shows.
+type reach struct {
+	changed []string // databases
+	named   []string // databases, also those that it only reads or refers to
+	// droppedDatabases and droppedTables are the names in its DROP statements.
+	droppedDatabases, droppedTables []string
+	runs                            []object
+	server                          bool // it changes accounts or settings
+	unknown                         bool // it runs statements that the dumps do not show
+}
+
+// object identifies a routine, or with the kind program.Trigger what a write to a table or view does. Names are in lower case.
+type object struct {
+	kind program.Kind
+	name program.Name
+}
+
+func objectOf(kind program.Kind, n program.Name, current string) object {
+	return object{kind, program.Name{DB: strings.ToLower(cmp.Or(n.DB, current)), Name: strings.ToLower(n.Name)}}
+}
+
+// reachOf returns the direct reach of a statement that runs in the database current.
+func reachOf(node ast.StmtNode, current string) (r reach) {
+	targets, uses := effect.Targets(node), program.UsesOf(node)
+	for _, t := range targets {
+		r.changed = append(r.changed, cmp.Or(t.DB, current))
+	}
+	for _, t := range slices.Concat(targets, uses.Tables) {
+		r.named = append(r.named, cmp.Or(t.DB, current))
+	}
+	for _, t := range effect.WrittenTables(node) {
+		r.runs = append(r.runs, objectOf(program.Trigger, t, current))
+	}
+	r.server = effect.ChangesAccounts(node) || effect.Of(node) == effect.DefinesSchema && len(targets) == 0
+	switch n := node.(type) {
+	case *dialect.CreateViewStmt:
+		return r // its functions do not run yet
+	case *ast.DropDatabaseStmt:
+		r.droppedDatabases = []string{n.Name.O}
+	case *ast.DropTableStmt:
+		if !n.IsView && n.TemporaryKeyword == ast.TemporaryNone {
+			for _, t := range targets {
+				r.droppedTables = append(r.droppedTables, cmp.Or(t.DB, current)+"."+t.Name)
+			}
+		}
+	case *ast.CallStmt:
+		r.call(program.Name{DB: n.Procedure.Schema.O, Name: n.Procedure.FnName.O}, current)
+	case *dialect.SetStmt:
+		r.server = setsGlobally(n)
+	case *ast.ExecuteStmt:
+		r.unknown = true
+	}
+	for _, f := range uses.Functions {
+		r.runs = append(r.runs, objectOf(program.Function, f, current))
+	}
+	return r
+}
+
+func setsGlobally(n *dialect.SetStmt) bool {
+	return slices.Contains(n.Scopes, dialect.ForGlobal) || slices.Contains(n.Scopes, dialect.ForInstance)
+}
+
+func (r *reach) call(procedure program.Name, current string) {
+	r.runs = append(r.runs, objectOf(program.Procedure, procedure, current))
+}
+
+func (r *reach) join(other reach) {
+	r.changed, r.named, r.runs = append(r.changed, other.changed...), append(r.named, other.named...), append(r.runs, other.runs...)
+	r.droppedDatabases = append(r.droppedDatabases, other.droppedDatabases...)
+	r.droppedTables = append(r.droppedTables, other.droppedTables...)
+	r.server, r.unknown = r.server || other.server, r.unknown || other.unknown
+}
+
+// programs has the reach of stored programs and views. The zero value is empty.
+type programs map[object]reach
+
+func (p *programs) set(o object, r reach) {
+	if *p == nil {
+		*p = programs{}
+	}
+	(*p)[o] = r
+}
+
+// define records a stored program, and returns the reach of its body. It fails for a syntax error. Other errors may be due to the
+// schema, which the check lacks.
+func (p *programs) define(h *program.Header, current string, mode sqlMode) (body reach, _ error) {
+	if h.Body == "" {
+		return body, nil
+	}
+	o := objectOf(h.Kind, h.Name, current)
+	if h.Kind == program.Trigger {
+		o = objectOf(h.Kind, h.Table, cmp.Or(h.Name.DB, current))
+	}
+	parser := dialect.Parser{Mode: mode}
+	compiled, err := program.Compile(h, program.Options{
+		Mode: mode, Columns: rowColumns(h.Body, mode),
+		IsSystem:    func(name string) bool { _, known := sysvar.Lookup(strings.ToLower(name)); return known },
+		ResolveType: func(string, *types.FieldType) (*tipb.FieldType, error) { return new(tipb.FieldType), nil },
+		Parse: func(text string) (ast.StmtNode, error) {
+			node, err := parser.Parse(text)
+			if err == nil {
+				body.join(reachOf(node, o.name.DB))
+			}
+			return node, err
+		},
+	})
+	if e, ok := errors.AsType[*sqlerr.Error](err); ok && e.Code == mysql.ErrParse {
+		return body, err
+	}
+	body.unknown = body.unknown || err != nil
+	for _, procedure := range compiled.Uses.Procedures {
+		body.call(procedure, o.name.DB)
+	}
+	if h.Kind == program.Trigger { // a table can have several
+		body.join((*p)[o])
+	}
+	p.set(o, body)
+	return body, nil
+}
+
+// rowColumns returns the columns of NEW and OLD that a body names.
+func rowColumns(body string, mode sqlMode) (columns []*program.Variable) {
+	tokens := syntax.Parts(body, mode)
+	for i := range tokens {
+		row, _ := tokens[i].Identifier()
+		if name, ok := tokens.At(i + 2).Identifier(); ok && tokens.Word(i+1) == "." && syntax.IsOneOf(strings.ToLower(row), "new|old") {
+			columns = append(columns, &program.Variable{Name: name, Type: new(tipb.FieldType)})
+		}
+	}
+	return columns
+}
+
+// defineView records that a write to a view may change the tables of its query.
+func (p *programs) defineView(n *dialect.CreateViewStmt, current string) {
+	var r reach
+	for _, t := range program.UsesOf(n.Select).Tables {
+		r.changed, r.runs = append(r.changed, cmp.Or(t.DB, current)), append(r.runs, objectOf(program.Trigger, t, current))
+	}
+	p.set(objectOf(program.Trigger, program.Name{DB: n.ViewName.Schema.O, Name: n.ViewName.Name.O}, current), r)
+}
+
+// expand adds to r the reach of the programs that it runs. A procedure that no dump has defined is taken to change its own database.
+func (p programs) expand(r reach) (all reach) {
+	all.join(r)
+	seen := map[object]bool{}
+	for i := 0; i < len(all.runs); i++ {
+		o := all.runs[i]
+		if body, defined := p[o]; defined && !seen[o] {
+			all.join(body)
+		} else if !defined && o.kind == program.Procedure && o.name.DB != "sys" {
+			all.changed, all.unknown = append(all.changed, o.name.DB), true
+		}
+		seen[o] = true
+	}
+	return all
+}
