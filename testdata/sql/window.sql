@@ -507,3 +507,18 @@ OK, 0 rows affected
 OK, 10000 rows affected
 0	099	5000
 1	199	5000
+
+# A month after 31 March 01:00 is earlier than a month after 30 March 23:00.
+
+sql
+CREATE TABLE month_ends (t DATETIME, v INT);
+INSERT INTO month_ends VALUES ('2024-02-29 05:00', 1), ('2024-03-30 23:00', 2), ('2024-03-31 01:00', 4), ('2024-04-30 10:00', 8);
+SELECT v, SUM(v) OVER (ORDER BY t RANGE BETWEEN CURRENT ROW AND INTERVAL 1 MONTH FOLLOWING),
+  SUM(v) OVER (ORDER BY t RANGE INTERVAL '0-1' YEAR_MONTH PRECEDING) FROM month_ends ORDER BY t;
+----
+OK, 0 rows affected
+OK, 4 rows affected
+1	1	1
+2	14	2
+4	4	7
+8	8	14
