@@ -77,6 +77,29 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
+// TestUpgradeColumnar opens a directory with the columnar files of release 0.7.0, made by testdata/record-columnar.sh. The files are
+// used as they are, and give the answers of that release.
+func TestUpgradeColumnar(t *testing.T) {
+	parallel(t, light, 3)
+	dir := t.TempDir()
+	unpack(t, "testdata/columnar-6.tar.zst", dir)
+	want, err := os.ReadFile("testdata/columnar-6.expected")
+	require.NoError(t, err)
+	p := start(t, dir, "--port-offset", freeOffset(t))
+	db := p.open(t)
+	const covered = "SELECT COUNT(*) FROM information_schema.columnar_replicas WHERE table_name = 'events' AND coverage = 1"
+	require.Eventually(t, func() bool { return queryString(t, db, covered) == "1" }, patience, tick)
+	require.Equal(t, string(want), answers(t, db, "testdata/columnar-6.queries"))
+	metrics, err := p.Metrics()
+	require.NoError(t, err)
+	require.EqualValues(t, 2*10_000, metrics[`scree_columnar_scan_rows_total{from="columns"}`])
+	for _, event := range []string{"built", "failed"} {
+		require.Zero(t, metrics[`scree_columnar_event_total{type="`+event+`"}`], event)
+	}
+	mustExec(t, db, "UPDATE events SET n = 1 WHERE id = 0")
+	require.Equal(t, "8572", queryString(t, db, "SELECT COUNT(n) FROM events"))
+}
+
 // checkLaterFormats reads and changes what format-6.sql and its successors have stored.
 func checkLaterFormats(t *testing.T, p *process, format int) {
 	db := p.open(t)

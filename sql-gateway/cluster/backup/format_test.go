@@ -12,19 +12,26 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 )
 
-// A location that release 0.6.0 has written is verified, and restored to its newest state and to an earlier one.
-// testdata/record-format.sh has recorded it.
-func TestRestoreFormat1(t *testing.T) {
+// Locations that releases have written are verified, and restored to their newest state and to an earlier one.
+// testdata/record-format.sh has recorded format 1 with 0.6.0, and format 2 with 0.7.0.
+func TestRestoreFormats(t *testing.T) {
 	t.Parallel()
+	for format := 1; format <= 2; format++ {
+		t.Run(fmt.Sprint(format), func(t *testing.T) { restoreFormat(t, format) })
+	}
+}
+
+func restoreFormat(t *testing.T, format int) {
+	dir := fmt.Sprint("testdata/format-", format)
 	r := newFixture(t)
-	require.NoError(t, os.CopyFS(r.location.String(), os.DirFS("testdata/format-1")))
+	require.NoError(t, os.CopyFS(r.location.String(), os.DirFS(dir)))
 	c := r.inspect()
 	require.NoError(t, c.Verify(t.Context(), nil))
 	require.Empty(t, c.Warnings())
 	require.Len(t, c.Ranges(), 1)
 	require.Len(t, c.Full, 2)
-	require.Equal(t, 1, c.Full[1].Format)
-	earlier, err := os.ReadFile("testdata/format-1.time")
+	require.Equal(t, format, c.Full[1].Format)
+	earlier, err := os.ReadFile(dir + ".time")
 	require.NoError(t, err)
 	r.row("RESTORE TABLE t FROM 'location'")
 	require.Equal(t, "2,3,4", r.row("SELECT GROUP_CONCAT(id ORDER BY id) FROM t"))

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Records the backup location format-N and the time format-N.time for TestRestoreFormat1, with the last release that wrote format N.
+# Records the backup location format-N and the time format-N.time for TestRestoreFormats, with a release that writes format N.
 # Usage: record-format.sh SCREE N PORT_OFFSET
 set -euo pipefail
 scree=$(realpath "$1") format=$2 offset=$3 dir=$(mktemp -d)
