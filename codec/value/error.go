@@ -43,6 +43,7 @@ const (
 	CodeInvalidJSONPath    = 3143 // Invalid JSON path expression
 	CodeBitwiseSize        = 3513 // Binary operands of bitwise operators must be of equal length
 	CodeRegexp             = 3692 // regular expression errors
+	CodeCannotConvert      = 3854 // Cannot convert string '%s' from %s to %s
 	CodeNotSupported       = 1235 // This version of Scree doesn't yet support '%s'
 	CodeMemoryQuota        = 8175 // Your query has been cancelled due to exceeding the allowed memory limit
 )

@@ -5,6 +5,10 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"strconv"
+	"unicode/utf8"
+
+	"github.com/scree-db/scree/codec/assign"
+	"github.com/scree-db/scree/codec/value"
 )
 
 const upperHex = "0123456789ABCDEF"
@@ -91,13 +95,27 @@ func fromBase64Row(f *frame, i int) error {
 	return nil
 }
 
-// quoteRow makes a literal that reads back as the string.
+// cannotConvertBinary is the error for bytes that are not valid as text. Like MySQL's, it shows the first six.
+func cannotConvertBinary(s []byte) error {
+	const shownMax = 6
+	shown := assign.Printable(s[:min(len(s), shownMax)])
+	if len(s) > shownMax {
+		shown = append(shown, "..."...)
+	}
+	return value.Errorf(value.CodeCannotConvert, "Cannot convert string '%s' from binary to utf8mb4", shown)
+}
+
+// quoteRow makes a literal that reads back as the string. A binary string must be valid UTF-8 if the result is text.
 func quoteRow(f *frame, i int) error {
 	if f.a[0].null(i) {
 		return f.put(i, []byte("NULL"))
 	}
+	s := f.a[0].str(i)
+	if !utf8.Valid(s) && isBinaryType(f.args[0]) && !isBinaryType(f.expr.FieldType) {
+		return cannotConvertBinary(s)
+	}
 	out := append(f.out.data, '\'')
-	for _, c := range f.a[0].str(i) {
+	for _, c := range s {
 		switch c {
 		case '\\', '\'':
 			out = append(out, '\\', c)

@@ -177,7 +177,7 @@ func amount(sig tipb.ScalarFuncSig) makeFn {
 	}
 }
 
-// quote is QUOTE. In MySQL mode, it makes text of a binary string, without changing its bytes.
+// quote is QUOTE. In MySQL mode, it makes text of a binary string, whose bytes must then be valid UTF-8.
 func quote(b *Builder, name string, a []*Expr) (*Expr, error) {
 	ft := b.sizedText(lenAtLeast(len("NULL"), lenEscaped(2)), a)
 	if like := b.CollationOf(FromConnection).Type; IsBinaryString(ft) && like.Charset == binText.Charset && b.InMySQLMode() {
