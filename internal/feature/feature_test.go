@@ -19,7 +19,7 @@ func TestTable(t *testing.T) {
 }
 
 func TestVersionsOfStores(t *testing.T) {
-	released := map[string]Version{"8.5.0": 1, "8.5.2": 2, "8.5.3": 3, "8.5.4": 4, "8.5.6": 5, "8.5.7": 6}
+	released := map[string]Version{"8.5.0": 1, "8.5.2": 2, "8.5.3": 3, "8.5.4": 4, "8.5.6": 5, "8.5.7": 6, "8.5.8": 7}
 	for text, v := range released {
 		require.Equal(t, text, v.TiKV())
 		require.Equal(t, v, OfTiKV(text))
