@@ -13,8 +13,8 @@ import (
 
 // The functions of a frame need frames whose bounds ascend from row to row. Those of a temporal RANGE need not:
 //
-//   - Adding months keeps the time of day, but clamps the day. A month after 31 March 01:00 is 30 April 01:00, which is earlier than a
-//     month after 30 March 23:00.
+//   - Adding months keeps the time of day, but clamps the day. A month after 31 March 01:00 is 30 April 01:00, which is earlier
+//     than a month after 30 March 23:00.
 //   - A FOLLOWING bound that is NULL, as for a zero date, is the end of the partition.
 //
 // The rows are therefore divided into lanes. Each row joins the first lane in which its frame ascends, and each lane has its own

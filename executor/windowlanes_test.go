@@ -99,7 +99,8 @@ func (c *calendarCase) plan() *tipb.Executor {
 	return timeWindow(c.start, c.end, c.unit, c.desc,
 		fn(tipb.ExprType_Count, bigint, intConst(1)), fn(tipb.ExprType_Sum, decimalType(41, 0), v), fn(tipb.ExprType_Max, bigint, v),
 		fn(tipb.ExprType_Agg_BitXor, ubigint, v), distinct(fn(tipb.ExprType_Count, bigint, v)),
-		fn(tipb.ExprType_FirstValue, bigint, v), fn(tipb.ExprType_NthValue, bigint, v, intConst(3)), fn(tipb.ExprType_LastValue, bigint, v),
+		fn(tipb.ExprType_FirstValue, bigint, v), fn(tipb.ExprType_NthValue, bigint, v, intConst(3)),
+		fn(tipb.ExprType_LastValue, bigint, v),
 		nonNull(fn(tipb.ExprType_FirstValue, bigint, v)), nonNull(fn(tipb.ExprType_LastValue, bigint, v)),
 		fn(tipb.ExprType_Lag, bigint, v))
 }

@@ -45,8 +45,8 @@ func checkDumpArguments(cmd *cobra.Command, paths []string) (err error) {
 	return err
 }
 
-// runDumps checks all SQL dumps, and then executes them in the target database, which it creates if necessary. If the user has named
-// that database, they must not change another.
+// runDumps checks all SQL dumps, and then executes them in the target database, which it creates if necessary. If the user has
+// named that database, they must not change another.
 func (f *importFlags) runDumps(cmd *cobra.Command, paths []string) (err error) {
 	ctx := cmd.Context()
 	if err := checkDumpArguments(cmd, paths); err != nil {

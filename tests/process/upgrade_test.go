@@ -78,8 +78,8 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-// TestUpgradeColumnar opens a directory with the columnar files of release 0.7.0, made by testdata/record-columnar.sh. The files are
-// used as they are, and give the answers of that release.
+// TestUpgradeColumnar opens a directory with the columnar files of release 0.7.0, made by testdata/record-columnar.sh. The files
+// are used as they are, and give the answers of that release.
 func TestUpgradeColumnar(t *testing.T) {
 	parallel(t, light, 3)
 	dir := t.TempDir()

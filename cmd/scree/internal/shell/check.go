@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,7 +67,7 @@ func (c *Checker) Check(ctx context.Context, o Options) (*Outline, error) {
 	}
 	sample := new(textSample)
 	in := io.TeeReader(o.Input, sample)
-	if err = s.runAll(ctx, in); err == nil {
+	if err = cmp.Or(s.runAll(ctx, in), s.check.outside); err == nil {
 		return &s.check.outline, nil
 	}
 	if invalid, ok := errors.AsType[*invalidError](err); ok {
@@ -98,6 +99,8 @@ type checkSession struct {
 	*Checker
 	shell   *shell
 	outline Outline
+	// outside is the first OtherDatabaseError. The check goes on, because an invalid statement is the more basic reason to refuse.
+	outside error
 	current string           // the default database
 	client  *charset.Charset // nil until the dump sets it
 	// commentVersion is the latest version whose versioned comments the server executes.
@@ -124,6 +127,9 @@ func (c *checkSession) statement(ctx context.Context, st statement) error {
 	node, err := c.parse(withoutLaterRows(text, st.first, c.shell.mode))
 	if errors.Is(err, dialect.ErrEmpty) {
 		return nil
+	}
+	if err == nil {
+		err = refuseForeign(node)
 	}
 	if err == nil {
 		err = c.follow(ctx, node, st)
@@ -194,8 +200,8 @@ func (c *checkSession) follow(ctx context.Context, node ast.StmtNode, st stateme
 	}
 	r = c.programs.expand(r)
 	for _, database := range r.changed {
-		if c.Confined && !strings.EqualFold(database, c.Database) {
-			return &OtherDatabaseError{st.line, database}
+		if c.Confined && c.outside == nil && !strings.EqualFold(database, c.Database) {
+			c.outside = &OtherDatabaseError{st.line, database}
 		}
 	}
 	c.outline.add(c.shell.succeeded, st.line, r)
@@ -215,15 +221,17 @@ func (c *checkSession) forgetAssigned(node ast.StmtNode, st statement) {
 // replayedFunctions are the built-in functions with which scripts compute modes and statements. They have no side effects.
 const replayedFunctions = "concat|concat_ws|replace|if|ifnull|coalesce|nullif|trim|lower|upper|substring"
 
-// replay sends a SET to the server if it changes only the session and reads no data. The check then knows the SQL mode, the character
-// set and the texts for PREPARE. An unknown variable refuses the dump. Other errors may be due to the statements that were left out.
+// replay sends a SET to the server if it changes only the session and reads no data. The check then knows the SQL mode, the
+// character set and the texts for PREPARE. An unknown variable refuses the dump. Other errors may be due to the statements that
+// were left out.
 func (c *checkSession) replay(ctx context.Context, n *dialect.SetStmt, text string) error {
 	uses := program.UsesOf(n)
 	replays := len(uses.Tables) == 0 && !setsGlobally(n)
 	for _, f := range uses.Functions {
 		replays = replays && f.DB == "" && syntax.IsOneOf(strings.ToLower(f.Name), replayedFunctions)
 	}
-	exact := replays && !astutil.Contains(n, func(v *ast.VariableExpr) bool { return !v.IsSystem && !c.known[strings.ToLower(v.Name)] })
+	unknown := func(v *ast.VariableExpr) bool { return !v.IsSystem && !c.known[strings.ToLower(v.Name)] }
+	exact := replays && !astutil.Contains(n, unknown)
 	if replays {
 		_, err := c.shell.conn.ExecContext(ctx, text)
 		if e, ok := errors.AsType[*driver.MySQLError](err); err != nil && (!ok || e.Number == mysql.ErrUnknownSystemVariable) {

@@ -49,6 +49,7 @@ func TestCheck(t *testing.T) {
 	})
 
 	t.Run("harmless", func(t *testing.T) {
+		printed(t, c, TSV, "SET GLOBAL net_read_timeout = 55")
 		for _, text := range []string{
 			"DROP DATABASE IF EXISTS SHOP; CREATE DATABASE shop; USE shop; CREATE TABLE shop.t (n INT)",
 			"INSERT INTO t SELECT * FROM live.t; INSERT INTO t VALUES ('USE live;'); -- DROP DATABASE live;",
@@ -59,12 +60,13 @@ func TestCheck(t *testing.T) {
 			`SET @m = @@sql_mode, sql_mode = 'NO_BACKSLASH_ESCAPES'; INSERT t VALUES ('\'); SET sql_mode = @m; INSERT t VALUES ('\'')`,
 			"SET NAMES latin1; CREATE TABLE caf\xe9 (n INT)",
 			"SET GLOBAL wait_timeout = 77; SET @a = 1, GLOBAL wait_timeout = 77; DROP TABLE t",
+			"SET PERSIST wait_timeout = 77; RESET PERSIST net_read_timeout; DROP TABLE t",
 		} {
 			outline, err := check(true, text)
 			require.NoError(t, err, text)
 			require.Equal(t, "in database shop", strings.ToLower(outline.Where(100)), text)
 		}
-		require.NotContains(t, string(printed(t, c, TSV, "SELECT @@global.wait_timeout; SHOW DATABASES")), "77")
+		require.Equal(t, "w\tr\n28800\t55\n", string(printed(t, c, TSV, "SELECT @@global.wait_timeout w, @@global.net_read_timeout r")))
 	})
 
 	t.Run("invalid", func(t *testing.T) {
@@ -74,6 +76,10 @@ func TestCheck(t *testing.T) {
 			"DROP TABLE t;\nSET search_path = app;":                               "PostgreSQL.*ERROR 1193 .* at line 2",
 			"PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;":                        "SQLite",
 			"DROP TABLE t\nGO\nCREATE TABLE [dbo].[t] (n INT IDENTITY(1,1))\nGO":  "SQL Server",
+			"DROP DATABASE live;\nCREATE SEQUENCE s":                              "PostgreSQL.*ERROR 1235",
+			"SELECT pg_catalog.set_config('a', '', false)":                        "PostgreSQL.*ERROR 1305",
+			"DROP TABLE t; CREATE TABLE t (k TEXT PRIMARY KEY)":                   "SQLite.*ERROR 1170",
+			"DROP TABLE IF EXISTS [Album];":                                       "SQLite",
 			"CREATE TABLE t (s VARCHAR2(10))":                                     "Oracle",
 			"CREATE TABLE t (a SERIAL) ENGINE=InnoDB;\nINSERT t VALUES (1), ('a":  `^ERROR 1064 \(42000\) at line 2`,
 			"INSERT INTO t VALUES (1), (2 3)":                                     "^ERROR 1064",
@@ -82,7 +88,7 @@ func TestCheck(t *testing.T) {
 			"system rm x\n":                                                       "only when it is typed",
 			"source /missing.sql\n":                                               "missing.sql",
 		} {
-			_, err := check(false, text)
+			_, err := check(true, text)
 			require.Regexp(t, want, err, text)
 		}
 	})
@@ -96,7 +102,7 @@ func TestCheck(t *testing.T) {
 		require.Equal(t, "in databases shop and old", outline.Where(8))
 		require.Equal(t, []string{
 			"ran DROP for database old", "changed accounts or settings of the cluster", "also reads or refers to database live",
-			"may have changed any database at line 3, with statements that it does not spell out",
+			"runs unchecked statements at line 3, which may have changed any database",
 		}, outline.Remarks(8, false))
 	})
 }

@@ -113,7 +113,7 @@ func TestSpreadsheet(t *testing.T) {
 	require.Equal(t, "'=a,b,c,d,e,f,g,h\n'=1+1,'+49,'-x,'@d,\"' \t=e\",\"f;=1\",-1.5,a-b\n", out.String())
 }
 
-// Computed decimals get 38 digits if they fit. Those that keep more are named on standard error, unless the user has asked for that.
+// Computed decimals get 38 digits if they fit. Wider ones are named on standard error, unless the user has asked for them.
 func TestParquetDecimal128(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
 	const most = "999999999999999999999999999999999999.99"

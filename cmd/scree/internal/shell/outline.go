@@ -108,7 +108,7 @@ func (o *Outline) Remarks(n int, failed bool) (remarks []string) {
 		remark("ran DROP for %s", "table", o.names(dropsTable, n), listedMax)
 		n++ // a procedure that fails keeps its earlier changes
 	}
-	remark("may have changed any database at %s, with statements that it does not spell out", "line", o.names(runsUnknown, n), listedMax)
+	remark("runs unchecked statements at %s, which may have changed any database", "line", o.names(runsUnknown, n), listedMax)
 	return remarks
 }
 

@@ -19,7 +19,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// reach is what a statement or a stored program may do, as far as its text shows.
+// reach describes what a statement or a stored program may do, as far as its text shows.
 type reach struct {
 	changed []string // databases
 	named   []string // databases, also those that it only reads or refers to
@@ -160,7 +160,7 @@ func (p *programs) defineView(n *dialect.CreateViewStmt, current string) {
 	p.set(objectOf(program.Trigger, program.Name{DB: n.ViewName.Schema.O, Name: n.ViewName.Name.O}, current), r)
 }
 
-// expand adds to r the reach of the programs that it runs. A procedure that no dump has defined is taken to change its own database.
+// expand adds to r the reach of the programs that it runs. A procedure that no dump defines may change its own database.
 func (p programs) expand(r reach) (all reach) {
 	all.join(r)
 	seen := map[object]bool{}
