@@ -247,7 +247,7 @@ func (b *frameBound) earliest() uint64 {
 // and returns nil if there are too many.
 func (b *frameBound) searchFor(time uint64, partFrom int64) *keySearch {
 	for n := range b.searches {
-		if k := &b.searches[n]; k.row <= partFrom || k.time == time || k.time < time != b.key.desc {
+		if k := &b.searches[n]; k.row <= partFrom || k.time == time || (k.time < time) != b.key.desc {
 			k.time = time
 			return k
 		}
