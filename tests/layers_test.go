@@ -24,9 +24,9 @@ var layers = []string{
 	"internal/hamt internal/taskgroup internal/setting internal/files/durable internal/simd internal/tpch internal/feature",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/textbatch executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
-	"internal/net/direct internal/historytoken internal/gcquery",
+	"internal/clusterclock internal/net/direct internal/historytoken internal/gcquery",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
-	"internal/net/mux",
+	"internal/net/mux internal/clusterclock/clusterclocktest",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
 	"internal/net/pdclient internal/net/checkrpc",
 

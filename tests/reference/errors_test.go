@@ -20,7 +20,9 @@ import (
 )
 
 // serverDirs hold the code of the server processes. Clients, which only compare error codes, are in cmd and internal.
-var serverDirs = []string{"codec", "coprocessor", "executor", "internal/net", "raftstore", "server", "sql-gateway", "storage"}
+var serverDirs = []string{
+	"codec", "coprocessor", "executor", "internal/clusterclock", "internal/net", "raftstore", "server", "sql-gateway", "storage",
+}
 
 var (
 	codeConstant     = regexp.MustCompile(`^([cC]ode|[eE]rr)[A-Z]`)

@@ -17,9 +17,10 @@ var metricRoles = map[string]string{
 	"sql-gateway/observe/insight": "Gateway", "sql-gateway/sqlserver": "Gateway", "storage/kvclient": "Gateway",
 	"coprocessor": "Store", "raftstore": "Store", "server/consistency": "Store", "server/kvservice": "Store",
 	"server/node": "Store", "storage/txn": "Store", "storage/columnar/replicas": "Store",
-	"server/pd":            "Placement driver",
-	"server/stopcheck":     "Placement driver",
-	"internal/net/channel": "Gateway and store",
+	"server/pd":             "Placement driver",
+	"server/stopcheck":      "Placement driver",
+	"internal/clusterclock": "Every process",
+	"internal/net/channel":  "Gateway and store",
 }
 
 var metricName = regexp.MustCompile(`^(scree|tidb|tikv|pd)_[a-z0-9_]+$`)
