@@ -254,7 +254,7 @@ func (p *livePeer) redial(cc *grpc.ClientConn, err error) error {
 		return err
 	}
 	now, last := time.Now().UnixNano(), p.redialed.Load()
-	if now-last >= int64(redialInterval) && p.redialed.CompareAndSwap(last, now) {
+	if time.Duration(now-last).Abs() >= redialInterval && p.redialed.CompareAndSwap(last, now) {
 		cc.ResetConnectBackoff()
 	}
 	return err
