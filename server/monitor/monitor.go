@@ -38,6 +38,7 @@ func (m *Monitor) Run(ctx context.Context) {
 		})
 	}
 	every(time.Second, (&processWatch{Monitor: m}).poll)
+	every(time.Second, (&clockWatch{Monitor: m}).poll)
 	for _, s := range m.Cluster.Stores() {
 		every(time.Second/2, (&diskWatch{Monitor: m, store: s}).poll)
 		every(time.Second, (&slowWatch{Monitor: m, store: s, slow: map[uint64]*slowPeer{}}).poll)

@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/authz"
@@ -46,6 +47,10 @@ type Cluster struct {
 	memory  *executor.Memory
 	modules wasm.Cache
 	log     *slog.Logger
+
+	clock *clusterclock.Clock
+	// connected is client, for goroutines that start before it is set.
+	connected atomic.Pointer[pdclient.Client]
 
 	// tasks run in the background until running ends, at the start of Close.
 	tasks   sync.WaitGroup
@@ -88,7 +93,8 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	}
 	o.Coprocessor.Spill, o.Coprocessor.Modules, c.memory = c.spill, &c.modules, o.Coprocessor.Memory
 	for _, step := range []func(context.Context, ClusterOptions) error{
-		checkCertificate, releaseReserves, c.startPD, c.connect, c.rememberDrivers, c.startStores, c.followOrders,
+		checkCertificate, releaseReserves, c.startClock, c.startPD, c.connect, c.compareClocks, c.rememberDrivers, c.startStores,
+		c.followOrders,
 	} {
 		if err := step(pdclient.WaitForLeader(ctx), o); err != nil {
 			return nil, errors.Join(err, c.Close())
@@ -160,6 +166,8 @@ func (c *Cluster) driverOptions(o ClusterOptions) (pd.Options, error) {
 		AdvertiseAddr: o.advertise(o.Ports.PDClient, 0), AdvertisePeerAddr: o.advertise(o.Ports.PDPeer, 0),
 		Join:          o.JoinPD,
 		SelfContained: c.whole,
+		Clock:         c.clock,
+		IsLocalStore:  o.isLocalStore,
 		ServerOptions: append(channel.ServerKeepalive(), grpc.ForceServerCodecV2(channel.Codec())),
 		TLS:           o.TLS,
 		Guard:         guard,
@@ -264,7 +272,7 @@ func (c *Cluster) storeOptions(o ClusterOptions, i int) StoreOptions {
 		o.Raft.Name = c.node.report.Addr
 	}
 	return StoreOptions{
-		Dir: o.storeDir(i), PD: c.client, FS: o.FS, RaftClock: o.RaftClock, Keys: o.Keys,
+		Dir: o.storeDir(i), PD: c.client, FS: o.FS, RaftClock: o.RaftClock, Clock: c.clock, Keys: o.Keys,
 		Labels: o.Labels, AdvertiseStatusAddr: o.advertise(o.Ports.StoreStatus, i),
 		Addr: o.addr(o.Ports.Store, i), StatusAddr: o.addr(o.Ports.StoreStatus, i), AdvertiseAddr: o.advertise(o.Ports.Store, i),
 		CacheBytes: o.CacheBytes / int64(o.Stores), MemoryBytes: o.MemoryBytes / int64(o.Stores), Raft: o.Raft, Coprocessor: o.Coprocessor,

@@ -15,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
@@ -64,6 +65,8 @@ type ClusterOptions struct {
 	FS vfs.FS
 	// RaftClock drives the stores' raft groups; nil: the operating system's.
 	RaftClock raftstore.Clock
+	// Clock is the machine's clock as the process compares it with others; nil: the operating system's.
+	Clock clusterclock.Source
 	// MemoryBytes and CacheBytes are those of StoreOptions, for all stores together.
 	MemoryBytes, CacheBytes int64
 	Raft                    raftstore.Config

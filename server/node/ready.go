@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,7 +54,7 @@ func (s *Store) checkHealth() error {
 
 // Ready returns nil if the store serves and has caught up, and otherwise the reason why not.
 func (s *Store) Ready(ctx context.Context) error {
-	if err := s.checkHealth(); err != nil {
+	if err := cmp.Or(s.opts.Clock.Check(), s.checkHealth()); err != nil {
 		return err
 	}
 	r := &s.readiness

@@ -31,6 +31,7 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/historytoken"
 	"github.com/scree-db/scree/internal/net/certificate"
@@ -91,6 +92,8 @@ type StoreOptions struct {
 	CacheBytes int64
 	// RaftClock drives the raft groups; nil: the operating system's.
 	RaftClock raftstore.Clock
+	// Clock is the cluster's time.
+	Clock *clusterclock.Clock
 	// Raft tunes replication; its ids are filled in.
 	Raft        raftstore.Config
 	Coprocessor coprocessor.Options
@@ -331,7 +334,7 @@ func (s *Store) openRaft(context.Context) error {
 		StoreID: s.id, Roles: &detectorRoles{raft, s.opts.PD}, Dial: s.dial, Logger: s.log,
 	})
 	s.opened(s.deadlocks.Close)
-	s.raw = raw.New(s.raft, raw.Options{API: s.opts.API.Version, Now: time.Now})
+	s.raw = raw.New(s.raft, raw.Options{API: s.opts.API.Version, Now: s.opts.Clock.Now, Reached: s.opts.Clock.Reached})
 	s.endpoint = coprocessor.NewEndpoint(raft, s.locks, s.coprocessorOptions())
 	s.opened(s.endpoint.Close)
 	s.manager = txn.NewManager(raft, s.locks, txn.ManagerOptions{
@@ -475,7 +478,7 @@ func (s *Store) serve() error {
 		Ready: s.Ready, StopCheck: s.opts.stop, Admin: s.opts.AdminPages,
 		Metrics: []prometheus.Collector{
 			s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs, s.budget}, encryptionCollector{s}, checker,
-			s.opts.PD.Router(),
+			s.opts.PD.Router(), s.opts.Clock,
 		},
 	})
 	if err != nil {

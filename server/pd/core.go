@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
@@ -95,14 +96,18 @@ type Core struct {
 	nodes     nodeRegistry
 	// abandoned is set by preventBootstrap.
 	abandoned bool
-	// slewing is set from the warning that timestamps are ahead of the wall clock until they no longer are.
+	// slewing is set from the warning that timestamps are ahead of the cluster's time until they no longer are.
 	slewing bool
+
+	heardTicks int // belongs to reviewHold
 }
 
 // known is what the parts of a Core share.
 type known struct {
 	state State
+	// now measures intervals within this process. A time that is stored comes from clock.
 	now   func() time.Time
+	clock Clock
 	log   *slog.Logger
 	// features has the cluster version. Only raiseVersion advances it once it is loaded.
 	features *feature.Gate
@@ -132,7 +137,9 @@ func (k *known) enter() error {
 
 // NewCore loads what state holds. rng gives a new cluster its id.
 func NewCore(ctx context.Context, cfg Config, state State, clock Clock, rng *rand.Rand) (*Core, error) {
-	k := &known{state: state, now: clock.Now, stores: make(map[uint64]*cluster.Store), regions: cluster.NewRegions(), loads: cluster.NewLoads()}
+	clock.held = new(atomic.Bool)
+	k := &known{state: state, now: clock.Now, clock: clock, stores: make(map[uint64]*cluster.Store)}
+	k.regions, k.loads = cluster.NewRegions(), cluster.NewLoads()
 	k.log, k.affinities = slog.New(slog.DiscardHandler), cluster.NewAffinities()
 	k.features = feature.NewGate(0, nil)
 	c := &Core{known: k, storeRegistry: storeRegistry{k}, regionCache: newRegionCache(k), cfg: cfg.withDefaults()}
@@ -269,12 +276,13 @@ func (c *Core) Tick(ctx context.Context) error {
 		return err
 	}
 	c.tickReports()
+	c.reviewHold()
 	c.logLead()
 	return errors.Join(c.updateStoreStates(ctx), c.replaceLostRegions(ctx), c.flushRegions(ctx), c.flushDirectories(ctx),
 		c.completeState(ctx))
 }
 
-// logLead logs when timestamps get ahead of the wall clock by more than a second, and when it has caught up.
+// logLead logs when timestamps get ahead of the cluster's time by more than a second, and when it has caught up.
 func (c *Core) logLead() {
 	lead := c.oracle.lead()
 	c.mu.Lock()
@@ -282,11 +290,11 @@ func (c *Core) logLead() {
 	switch {
 	case !c.slewing && lead > time.Second:
 		c.slewing = true
-		c.log.Warn("timestamps are ahead of this machine's clock; they advance more slowly until it has caught up",
+		c.log.Warn("timestamps are ahead of the cluster's time; they advance more slowly until it has caught up",
 			"ahead", lead.Round(time.Millisecond))
 	case c.slewing && lead == 0:
 		c.slewing = false
-		c.log.Info("timestamps follow this machine's clock again")
+		c.log.Info("timestamps follow the cluster's time again")
 	}
 }
 

@@ -53,9 +53,9 @@ func (s *Server) successors(member uint64) []*pdpb.Member {
 
 func (s *Server) avoids(member uint64) bool { return len(s.successors(member)) > 0 }
 
-// yields reports whether this member is slow, according to its node or to a notice.
+// yields reports whether this member is slow, according to its node or to a notice, or has a wrong clock.
 func (s *Server) yields() bool {
-	return s.avoids(s.elections.member) || s.slowNotice.Load() == s.elections.member
+	return s.avoids(s.elections.member) || s.slowNotice.Load() == s.elections.member || s.hasWrongClock()
 }
 
 // evictionAttempts paces the attempts to end a leadership.
@@ -101,11 +101,15 @@ func (s *Server) evictSlowLeaders(ctx context.Context) {
 		}
 
 		term, delay := s.service.lead.Load(), time.Duration(0)
-		if etcdLeader == self { // a change of etcd's leader would lose the writes of the resignation
+		if etcdLeader == self && !s.hasWrongClock() { // a change of etcd's leader would lose the writes of the resignation
 			delay = 2 * timeout
 		}
 		if resignations.due(now, s.yields() && term != nil, delay) {
-			s.o.Logger.Warn("this node is slow; giving up the leadership of the placement drivers")
+			reason := "this node is slow"
+			if s.hasWrongClock() {
+				reason = "this machine's clock is wrong"
+			}
+			s.o.Logger.Warn(reason + "; giving up the leadership of the placement drivers")
 			term.leadership.signalLost()
 		}
 	}
@@ -127,7 +131,7 @@ func (s *Server) takeOverEtcd(ctx context.Context, leader uint64, patience time.
 	return etcd.Process(ctx, raftpb.Message{Type: raftpb.MsgTimeoutNow, From: self, To: self})
 }
 
-// awaitHealthyCandidates returns when this member may campaign: at once, unless it is slow.
+// awaitHealthyCandidates returns when this member may campaign: at once, unless it yields.
 func (s *Server) awaitHealthyCandidates(ctx context.Context) error {
 	if !s.yields() {
 		return nil

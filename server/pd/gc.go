@@ -159,7 +159,7 @@ func (c *Core) advanceTxn(ctx context.Context, target uint64) (blocker string, e
 // leastBarrier is the lowest barrier that has not expired; MaxUint64 if there is none.
 func (c *Core) leastBarrier() (name string, ts uint64) {
 	ts = math.MaxUint64
-	now := c.now()
+	now := c.clock.reached()
 	for id, b := range c.gc.barriers {
 		if !b.expired(now) && (b.TS < ts || b.TS == ts && id < name) {
 			name, ts = id, b.TS
@@ -181,7 +181,7 @@ func (b gcBarrier) info(id string, now time.Time) *pdpb.GCBarrierInfo {
 // expiry converts a time to live in seconds; a very long one means never. The end of the second that has begun counts as
 // now: a barrier may live longer than was asked, never shorter.
 func (c *Core) expiry(ttl int64) int64 {
-	now := c.now().Add(time.Second - 1).Unix()
+	now := c.clock.agreed().Add(time.Second - 1).Unix()
 	if ttl > math.MaxInt64-now {
 		return 0
 	}
@@ -190,7 +190,7 @@ func (c *Core) expiry(ttl int64) int64 {
 
 // checkClientBarrier returns an error if a client may not change the barrier with an ID. The caller holds the lock.
 func (c *Core) checkClientBarrier(id string) error {
-	if b := c.gc.barriers[id]; b.Own && !b.expired(c.now()) {
+	if b := c.gc.barriers[id]; b.Own && !b.expired(c.clock.reached()) {
 		return refuse(pdpb.ErrorType_INVALID_VALUE, "the barrier ID %q is reserved: the cluster itself uses it", id)
 	}
 	return nil
@@ -217,7 +217,7 @@ func (c *Core) SetGCBarrier(ctx context.Context, id string, ts uint64, ttl int64
 	if err := c.saveBarrier(ctx, id, b); err != nil {
 		return nil, err
 	}
-	return b.info(id, c.now()), nil
+	return b.info(id, c.clock.agreed()), nil
 }
 
 // DeleteGCBarrier removes a barrier and returns what it was, nil if there was none. own is as for SetGCBarrier.
@@ -234,7 +234,7 @@ func (c *Core) DeleteGCBarrier(ctx context.Context, id string, own bool) (*pdpb.
 	if err := c.dropBarrier(ctx, id); err != nil {
 		return nil, err
 	}
-	return b.info(id, c.now()), nil
+	return b.info(id, c.clock.agreed()), nil
 }
 
 // UpdateServiceGCSafePoint keeps versions from ts on for a service; ttl <= 0 releases them. It returns the service with the least
@@ -265,7 +265,7 @@ func (c *Core) UpdateServiceGCSafePoint(ctx context.Context, service string, ts 
 	if name == "" || least < c.gc.txnSafePoint || service == gcWorker && least > c.gc.txnSafePoint {
 		return gcWorker, math.MaxInt64, c.gc.txnSafePoint, nil
 	}
-	return name, c.gc.barriers[name].info(name, c.now()).TtlSeconds, least, nil
+	return name, c.gc.barriers[name].info(name, c.clock.agreed()).TtlSeconds, least, nil
 }
 
 func (c *Core) saveBarrier(ctx context.Context, id string, b gcBarrier) error {
@@ -287,7 +287,7 @@ func (c *Core) saveBarrier(ctx context.Context, id string, b gcBarrier) error {
 }
 
 func (c *Core) dropExpired(ctx context.Context) error {
-	now := c.now()
+	now := c.clock.reached()
 	for id, b := range c.gc.barriers {
 		if b.expired(now) {
 			if err := c.dropBarrier(ctx, id); err != nil {
@@ -314,10 +314,10 @@ func (c *Core) GCState(withBarriers bool) *pdpb.GCState {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	out := &pdpb.GCState{TxnSafePoint: c.gc.txnSafePoint, GcSafePoint: c.gc.safePoint}
-	now := c.now()
+	now := c.clock.reached()
 	for id, b := range c.gc.barriers {
 		if withBarriers && !b.expired(now) {
-			out.GcBarriers = append(out.GcBarriers, b.info(id, now))
+			out.GcBarriers = append(out.GcBarriers, b.info(id, c.clock.agreed()))
 		}
 	}
 	sort.Slice(out.GcBarriers, func(i, j int) bool { return out.GcBarriers[i].BarrierId < out.GcBarriers[j].BarrierId })

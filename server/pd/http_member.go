@@ -29,6 +29,7 @@ const gatewayRecords = "/scree/sql/gateway/"
 func (s *Server) handleMember(mux *http.ServeMux, guard *authz.Guard) {
 	mux.Handle("GET "+readyPath, guard.Handler(authz.Known, http.HandlerFunc(s.serveReady)))
 	s.o.StopCheck.Register(mux, guard)
+	s.o.handleClock(mux)
 	admin := func(pattern string, h http.Handler) {
 		method, path, _ := strings.Cut(pattern, " ")
 		mux.Handle(method+" "+apiPrefix+path, guard.Handler(authz.Admin, http.StripPrefix(strings.TrimSuffix(apiPrefix, "/"), h)))
@@ -56,7 +57,11 @@ func (s *Server) serveReady(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this placement driver is about to stop", http.StatusServiceUnavailable)
 		return
 	}
-	if err := s.Ready(r.Context()); err != nil {
+	err := s.o.Clock.Check()
+	if err == nil {
+		err = s.Ready(r.Context())
+	}
+	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}

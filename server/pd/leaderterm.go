@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
@@ -23,6 +24,8 @@ type leaderTerm struct {
 	over       chan struct{} // closed when the term ends
 	// gcProposals is unbuffered, and read by Server.followGCProposals.
 	gcProposals chan gcProposal
+	// expectsClocks is set until awaitClocks has waited.
+	expectsClocks atomic.Bool
 
 	mu sync.Mutex
 	// streams holds each store's current region heartbeat stream, for sending operators that are not replies to a heartbeat.
@@ -39,6 +42,11 @@ func newLeaderTerm(core *Core, o *leadership) *leaderTerm {
 // timestamps reserves count timestamps and returns the last. It checks the lease after the reservation: if the lease is still valid
 // then, any later leader issues greater timestamps.
 func (r *leaderTerm) timestamps(ctx context.Context, count uint32) (Timestamp, error) {
+	if r.expectsClocks.Load() {
+		if err := r.awaitClocks(ctx); err != nil {
+			return 0, err
+		}
+	}
 	ts, err := r.oracle.Next(ctx, count)
 	if err == nil && !r.leadership.isValid() {
 		err = errNotLeader

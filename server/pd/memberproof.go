@@ -236,7 +236,7 @@ func (s *Server) stamp(ctx context.Context) error {
 	if s.refused || len(f.Peers)+len(s.file.Peers) == 0 && f.Addr == s.file.Addr && f.ClusterID == s.file.ClusterID {
 		return nil
 	}
-	f.Stamp = max(f.Stamp+1, s.o.Now().UnixMilli())
+	f.Stamp = max(f.Stamp+1, s.clocks().agreed().UnixMilli())
 	if err := f.save(s.o.Dir); err != nil {
 		return err
 	}

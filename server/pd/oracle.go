@@ -49,39 +49,41 @@ type Oracle struct {
 	bound int64  // milliseconds; protected by mu, changed under saving only
 }
 
-// newOracle continues from the stored bound.
+// newOracle continues from the stored bound. The clock has no effect before the first timestamp, because a process that has just
+// started may yet find that its own is wrong.
 func newOracle(ctx context.Context, state State, clock Clock) (*Oracle, error) {
-	o := &Oracle{state: state, clock: newSlewedClock(clock), saving: semaphore.NewWeighted(1)}
+	o := &Oracle{state: state, clock: slewedClock{source: clock, since: clock.Elapsed()}, saving: semaphore.NewWeighted(1)}
 	bound, err := loadInt(ctx, state, keyTSO)
 	if err != nil {
 		return nil, err
 	}
-	o.bound = int64(bound)
-	o.resume()
-	start := max(o.bound, o.now())
-	o.last = Timestamp(start) << logicalBits
-	return o, o.extend(ctx, start)
+	o.bound, o.last = int64(bound), Timestamp(bound)<<logicalBits
+	return o, nil
 }
 
-// resume continues the clock of the former oracle if the stored bound shows that this machine's is behind it. The bound can have
-// been a window ahead of that clock. Counting the window as time that has passed would take it from the TTLs of live locks.
+// resume continues the clock of the former oracle if the stored bound shows that this one's is behind it, or unknown. The bound
+// can have been a window ahead of that clock. Counting the window as time that has passed would take it from the TTLs of live
+// locks. The caller holds mu, and has issued no timestamp, so last is at the stored bound.
 func (o *Oracle) resume() {
-	if o.bound-o.now() > tsoPauseMax.Milliseconds() {
-		o.clock.advanceTo(time.UnixMilli(o.bound).Add(-tsoWindow))
+	switch now, bound := o.now(), o.last.Physical(); {
+	case bound == 0 && now <= 0: // a new cluster has nothing but this machine's clock
+		o.clock.advanceTo(o.clock.source.agreed().Round(0))
+	case bound-now > tsoPauseMax.Milliseconds():
+		o.clock.advanceTo(time.UnixMilli(bound).Add(-tsoWindow))
 	}
 }
 
 // now reads the clock in milliseconds. The caller holds mu.
 func (o *Oracle) now() int64 {
-	now, _ := o.clock.read()
+	now, _ := o.clock.peek()
 	return now.UnixMilli()
 }
 
-// lead returns how far the oracle's clock is ahead of the wall clock.
+// lead returns how far the oracle's clock is ahead of the cluster's time.
 func (o *Oracle) lead() time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	_, lead := o.clock.read()
+	_, lead := o.clock.peek()
 	return lead
 }
 
@@ -89,7 +91,18 @@ func (o *Oracle) lead() time.Duration {
 func (o *Oracle) standstill() time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return time.Duration(max(o.last.Physical()-o.now(), 0)) * time.Millisecond
+	now := max(o.now(), o.clock.source.agreed().UnixMilli())
+	return time.Duration(max(o.last.Physical()-now, 0)) * time.Millisecond
+}
+
+// firstJump returns how far the clock is beyond the stored bound, or 0 once a timestamp has been issued.
+func (o *Oracle) firstJump() time.Duration {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.count > 0 {
+		return 0
+	}
+	return o.clock.source.agreed().Sub(time.UnixMilli(o.bound))
 }
 
 // Next reserves count timestamps and returns the last: they are [last-count+1, last].
@@ -112,7 +125,11 @@ func (o *Oracle) Next(ctx context.Context, count uint32) (Timestamp, error) {
 func (o *Oracle) take(count uint32) (last Timestamp, ok bool, want int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	now := o.now()
+	if o.count == 0 {
+		o.resume()
+	}
+	at, _ := o.clock.read()
+	now := at.UnixMilli()
 	physical, logical := o.last.Physical(), o.last.Logical()+int64(count)
 	if now > physical {
 		physical, logical = now, int64(count)
@@ -131,6 +148,9 @@ func (o *Oracle) take(count uint32) (last Timestamp, ok bool, want int64) {
 func (o *Oracle) skip(used Timestamp, gap time.Duration) (skipped bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if o.count == 0 && used.Physical() < o.now() { // the first timestamp is later anyway, unless the clock is corrected
+		o.last = max(o.last, used)
+	}
 	if used <= o.last {
 		return false
 	}
@@ -184,7 +204,7 @@ func (o *Oracle) refresh(ctx context.Context) error {
 	defer o.saving.Release(1)
 	o.mu.Lock()
 	now := o.now()
-	used := o.last.Physical() > o.bound-2*half
+	used := o.count > 0 && o.last.Physical() > o.bound-2*half
 	ample := o.bound-now > half
 	bound := max(o.bound, now+2*half)
 	o.mu.Unlock()

@@ -21,6 +21,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/mux"
@@ -59,7 +60,11 @@ type Options struct {
 	Keys      *encryption.Keyring // for what of etcd's data is encrypted; nil: nothing
 	Logger    *slog.Logger        // nil: discard
 	Now       func() time.Time
-	Rand      *rand.Rand // nil: seeded by the runtime
+	// Clock is the cluster's time, which the caller runs; nil: Now.
+	Clock *clusterclock.Clock
+	// IsLocalStore reports whether the store at an address has this process's vote on the time. It is required with Clock.
+	IsLocalStore func(addr string) bool
+	Rand         *rand.Rand // nil: seeded by the runtime
 }
 
 func (o *Options) setDefaults() {
@@ -230,6 +235,10 @@ func (s *Server) enter(ctx context.Context) (*leaderTerm, error) {
 	if err := s.stamp(ctx); err != nil {
 		s.o.Logger.Warn("cannot stamp the placement driver's directory; retrying", "err", err)
 	}
+	s.o.Clock.SetMembers(s.OtherMembers())
+	if s.hasWrongClock() {
+		return nil, nil
+	}
 	return s.begin(ctx)
 }
 
@@ -243,7 +252,7 @@ func (s *Server) begin(ctx context.Context) (*leaderTerm, error) {
 	if err != nil {
 		return nil, errors.Join(err, office.resign(ctx))
 	}
-	core, err := NewCore(ctx, s.o.Config, state, ClockOf(s.o.Now), s.o.Rand)
+	core, err := NewCore(ctx, s.o.Config, state, s.clocks(), s.o.Rand)
 	if err == nil && s.voters() > 1 {
 		err = clock.Sleep(ctx, office.takeoverPause(core.oracle))
 	}
@@ -258,6 +267,7 @@ func (s *Server) begin(ctx context.Context) (*leaderTerm, error) {
 		clear(core.reports.stores)
 	}
 	lead := newLeaderTerm(core, office)
+	lead.expectsClocks.Store(core.expectClocks(!s.o.SelfContained))
 	s.service.lead.Store(lead)
 	return lead, nil
 }

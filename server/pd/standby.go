@@ -133,6 +133,7 @@ func (s *Standby) handler(rpc http.Handler) http.Handler {
 		mux.Handle("POST "+apiPrefix+path, s.o.Guard.Handler(authz.Member, http.HandlerFunc(s.serveInvitation)))
 	}
 	s.o.StopCheck.Register(mux, s.o.Guard)
+	s.o.handleClock(mux)
 	mux.Handle("/", s.o.Guard.Handler(authz.Known, http.HandlerFunc(s.redirect)))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {

@@ -34,6 +34,9 @@ func (s *Server) followWorkload(ctx context.Context, term *leaderTerm) {
 		if at < 0 || all[at].MemberId == s.elections.member || s.avoids(all[at].MemberId) {
 			continue
 		}
+		if agrees, known := s.o.Clock.MemberAgrees(addr); known && !agrees {
+			continue
+		}
 		if err := s.transferLeadership(ctx, term, all[at]); err != nil {
 			s.o.Logger.Info("cannot transfer the leadership", "to", addr, "err", err)
 			continue

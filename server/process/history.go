@@ -8,7 +8,6 @@ import (
 	"runtime/metrics"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/scree-db/scree/server/monitor"
 	"github.com/scree-db/scree/server/node"
@@ -25,14 +24,16 @@ type activity struct {
 
 // start records until stop is called.
 func (a *activity) start(c *Config, o Options, dir *dataDir, cluster *node.Cluster, log *slog.Logger) (stop func()) {
-	self := history.Process{Name: cluster.PDAddr(), Release: o.Build.Version, Started: time.Now()}
+	self := history.Process{Name: cluster.PDAddr(), Release: o.Build.Version, Started: cluster.Clock().Now()}
 	for _, s := range cluster.Stores() {
 		self.Name, self.Stores = s.Addr(), append(self.Stores, s.ID())
 	}
 	if o.Roles.Gateway && c.Storage.sql() {
 		self.Name = c.advertised(MySQLPort)
 	}
-	recorder := history.Open(history.Options{Process: self, Dir: dir.history(), Now: time.Now, Log: log})
+	recorder := history.Open(history.Options{
+		Process: self, Dir: dir.history(), Now: cluster.Clock().Now, Reached: cluster.Clock().Reached, Log: log,
+	})
 	a.recorder.Store(recorder)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,7 +48,7 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 		}
 		s, err := status.Start(status.Options{
 			Addr: c.addr(port), TLS: secure, Guard: guard, Logger: log,
-			Metrics: []prometheus.Collector{g.SQL, g.Client, g.cluster.PD().Router()}, Registry: true,
+			Metrics: []prometheus.Collector{g.SQL, g.Client, g.cluster.PD().Router(), g.cluster.Clock()}, Registry: true,
 			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping, Ready: g.ready, Admin: admin,
 			StopCheck: stop,
 			Status: func() any {
@@ -64,7 +65,7 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 
 // ready returns nil if the gateway is ready, and in a node all that runs beside it.
 func (g *gateway) ready(ctx context.Context) error {
-	if err := g.cluster.NodeHealth(); err != nil {
+	if err := cmp.Or(g.cluster.Clock().Check(), g.cluster.NodeHealth()); err != nil {
 		return err
 	}
 	if err := g.Ready(ctx); err != nil {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/grpc/grpclog"
 
 	"github.com/scree-db/scree/coprocessor"
@@ -88,6 +89,12 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
+	if o.Roles == (Roles{PD: true}) { // stores and gateways show the clock on their own pages
+		if err := prometheus.Register(cluster.Clock()); err != nil {
+			return err
+		}
+		defer prometheus.Unregister(cluster.Clock())
+	}
 	settings.pacer.onPressure(cluster.SetMemoryPressure)
 	defer settings.follow(cluster, o.Roles)()
 	defer settings.activity.start(&c, o, dir, cluster, log)()

@@ -23,7 +23,11 @@ var errAnalyzeTime = errors.New("it took longer than tidb_max_auto_analyze_time"
 // analyze analyzes tables that changed much, one after another, until ctx ends. A table for which it fails waits for its next
 // write.
 func (j *Jobs) analyze(ctx context.Context) {
-	clock.Every(ctx, analyzeTick, func() { AnalyzeStale(ctx, j.g, time.Now()) })
+	clock.Every(ctx, analyzeTick, func() {
+		if !abstains(j.g) {
+			AnalyzeStale(ctx, j.g, j.g.Clock.Now())
+		}
+	})
 }
 
 // AnalyzeStale analyzes the tables whose statistics are stale, if the variables allow it at this time of day.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/session"
@@ -19,10 +20,12 @@ const newEventAge = 10 * time.Second
 
 // runEvents executes events on schedule until ctx ends.
 func (j *Jobs) runEvents(ctx context.Context) {
-	since := time.Now()
+	since := j.g.Clock.Now()
 	clock.Every(ctx, eventTick, func() {
-		now := time.Now()
-		if j.g.Globals.On("event_scheduler") {
+		now := j.g.Clock.Now()
+		// Events can delete by NOW(), so a majority must have reached that time.
+		confirmed := now.Sub(j.g.Clock.Reached()) <= clusterclock.MaxOffset
+		if j.g.Globals.On("event_scheduler") && confirmed && !abstains(j.g) {
 			RunDueEvents(ctx, j.g, since, now)
 		}
 		since = now

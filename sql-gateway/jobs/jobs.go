@@ -10,6 +10,9 @@
 //	ttl.go         deletes expired rows
 //
 // Every gateway runs all of them. Where only one may act at a time, they hold an election or claim the work in the catalog.
+//
+// A gateway whose clock is an outlier runs no scheduled job. Ages come from timestamps or from the cluster's clock, never from the
+// wall clock, so a job that is running when the clock steps does no harm.
 package jobs
 
 import (
@@ -17,6 +20,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/sql-gateway/cluster/ttlworker"
@@ -46,6 +50,7 @@ func New(g *session.Gateway, safePoints gcworker.SafePoints, gcTick time.Duratio
 	j := &Jobs{g: g, announcer: NewAnnouncer(g), splitter: NewTableSplitter(g.Client, g.Log), gc: gcworker.Options{
 		ID: g.Peers.Self.ID, Client: g.Client, SafePoints: safePoints, OldestTS: g.Connections.OldestTS, Purge: g.Catalog.Purge,
 		Apply: func(set gcworker.Settings) { showGC(g, set) }, Logger: g.Log, Tick: gcTick, IsGone: g.Peers.Member.IsGone,
+		Abstains: func() bool { return abstains(g) },
 	}}
 	j.backups = newBackupScheduler(g)
 	g.Reads.NoteScan = j.splitter.note
@@ -60,7 +65,7 @@ func New(g *session.Gateway, safePoints gcworker.SafePoints, gcTick time.Duratio
 func (j *Jobs) Start() {
 	g := j.g
 	g.Tasks.Start(j.analyze, j.announcer.run, j.runEvents, j.checkPlacement, j.shareResourceGroups, j.splitter.run)
-	g.Tasks.Start(ttlworker.New(TTLOptions(g, time.Now)).Run, g.ViewMaintainer.Run, g.ViewCache.Run)
+	g.Tasks.Start(ttlworker.New(TTLOptions(g, g.Clock.Reached)).Run, g.ViewMaintainer.Run, g.ViewCache.Run)
 	if j.gc.SafePoints != nil {
 		gc := gcworker.New(j.gc)
 		g.Tasks.Start(gc.Run, func(ctx context.Context) { g.Peers.Member.AnswerGCQueries(ctx, gc.Answer) })
@@ -68,10 +73,20 @@ func (j *Jobs) Start() {
 	}
 }
 
-// campaign returns a function that reports whether this gateway holds a lock, and takes the lock if it is free.
+// abstains reports whether this gateway leaves the scheduled jobs to others.
+func abstains(g *session.Gateway) bool { return g.Clock.State() == clusterclock.Outlier }
+
+// campaign returns a function that reports whether this gateway holds a lock. It takes the lock if it is free, and releases it
+// if the gateway abstains.
 func campaign(g *session.Gateway, lock string) func(context.Context) (bool, error) {
 	election := g.Peers.Member.NewLockElection()
-	return func(ctx context.Context) (bool, error) { return election.Campaign(ctx, lock) }
+	return func(ctx context.Context) (bool, error) {
+		if abstains(g) {
+			election.Resign(lock)
+			return false, nil
+		}
+		return election.Campaign(ctx, lock)
+	}
 }
 
 // placementCheckInterval is how often a gateway compares the placement driver's rules with the schema. They can differ if a gateway

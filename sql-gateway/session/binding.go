@@ -1,8 +1,6 @@
 package session
 
 import (
-	"time"
-
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -42,7 +40,7 @@ func (e *execution) bindings() *binding.Runner {
 	gw := e.s.gw
 	return &binding.Runner{
 		Catalog: gw.Catalog, Features: gw.Client.Features(), History: gw.History, Digests: gw.Insight,
-		Text: e.text, DB: e.s.db, Mode: e.s.parser.mode, Now: time.Now(), Plan: e.planHinted, Eval: evaluator{e}.valueText,
+		Text: e.text, DB: e.s.db, Mode: e.s.parser.mode, Now: e.s.gw.Clock.Now(), Plan: e.planHinted, Eval: evaluator{e}.valueText,
 	}
 }
 

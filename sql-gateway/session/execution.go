@@ -194,7 +194,7 @@ func (s *Session) clock() time.Time {
 			return time.UnixMicro(int64(math.Round(fixed * 1e6))).In(s.location)
 		}
 	}
-	return time.Now().In(s.location)
+	return s.gw.Clock.Now().In(s.location)
 }
 
 // planContext returns the session state that the planner needs.

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/taskgroup"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
@@ -44,6 +45,8 @@ type Gateway struct {
 	// Release is the version of this program.
 	Release string
 	Started time.Time
+	// Clock is the cluster's time. Every time that is stored, or compared with a stored one, comes from it.
+	Clock *clusterclock.Clock
 	// SkipGrantTables gives all clients all privileges.
 	SkipGrantTables bool
 	Log             *slog.Logger

@@ -105,7 +105,7 @@ func (s *Session) viewer(access *account.Access) history.Viewer {
 
 // Diagnose explains a period to the session's user. The session must be idle, and must have run a statement.
 func (s *Session) Diagnose(ctx context.Context, p history.Period) (*diagnosis.Report, error) {
-	r, err := s.gw.History.Report(ctx, p, time.Now(), s.viewer(s.cachedAccess))
+	r, err := s.gw.History.Report(ctx, p, s.gw.Clock.Now(), s.viewer(s.cachedAccess))
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package session
 import (
 	"cmp"
 	"strings"
-	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
@@ -45,7 +44,7 @@ func (s *Session) initIdentity() {
 	// ActiveRoles fails only for explicitly named roles.
 	s.roles, _ = set.ActiveRoles(s.account, accounts.MandatoryRoles(s.gw.Globals), &ast.SetRoleStmt{SetRoleOpt: opt})
 	if found := set.Get(s.account); found != nil {
-		s.passwordExpired = found.PasswordExpired(time.Now(), s.gw.Globals.Int("default_password_lifetime"))
+		s.passwordExpired = found.PasswordExpired(s.gw.Clock.Now(), s.gw.Globals.Int("default_password_lifetime"))
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 func (e *execution) queryWatch() resourcegroup.QueryWatch {
-	return resourcegroup.QueryWatch{Catalog: e.s.gw.Catalog, Eval: evaluator{e}.valueText, Key: e.watchKey}
+	return resourcegroup.QueryWatch{Catalog: e.s.gw.Catalog, Eval: evaluator{e}.valueText, Key: e.watchKey, Now: e.s.gw.Clock.Now()}
 }
 
 // addWatch runs QUERY WATCH ADD.

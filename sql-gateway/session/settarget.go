@@ -2,7 +2,6 @@ package session
 
 import (
 	"strconv"
-	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
@@ -125,7 +124,7 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 		return strconv.FormatUint(s.lastInsertID, 10), true
 	case "timestamp":
 		if s.vars.Int(name) == 0 {
-			return strconv.FormatFloat(float64(time.Now().UnixMicro())/1e6, 'f', 6, 64), true
+			return strconv.FormatFloat(float64(s.gw.Clock.Now().UnixMicro())/1e6, 'f', 6, 64), true
 		}
 	case "warning_count":
 		return strconv.Itoa(s.previous.warnings), true

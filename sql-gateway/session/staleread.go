@@ -79,7 +79,7 @@ func (e staleRead) readTS(query ast.Node) (uint64, error) {
 	}
 	ts := txn.TakeReadTS()
 	if n := e.s.vars.At(sysvar.TiDBReadStaleness).Int; ts == 0 && n != 0 && !txn.MultiStatement() {
-		now := time.Now()
+		now := e.s.gw.Clock.Now()
 		ts = e.safeTS(now.Add(time.Duration(n)*time.Second), now)
 	}
 	return ts, nil

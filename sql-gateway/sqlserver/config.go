@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
@@ -56,6 +57,8 @@ type Config struct {
 	BackupOrigin backup.Origin
 	// GatewayID distinguishes this gateway from the cluster's others; empty: it is the only one.
 	GatewayID string
+	// Clock is the cluster's time; nil: this machine's.
+	Clock *clusterclock.Clock
 	// GCTick is how often this gateway looks after the garbage collection; 0: gcworker's default.
 	GCTick time.Duration
 	Logger *slog.Logger

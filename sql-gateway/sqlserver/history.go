@@ -16,7 +16,7 @@ func (s *Server) newHistory() *diagnosis.Cluster {
 	c := &diagnosis.Cluster{Local: s.cfg.History, Sign: g.Peers.SignHistoryRequest}
 	if c.Local == nil {
 		self := history.Process{Name: g.Peers.Self.Addr, Release: g.Release, Started: g.Started}
-		c.Local = history.Open(history.Options{Process: self, Now: time.Now, Log: g.Log})
+		c.Local = history.Open(history.Options{Process: self, Now: g.Clock.Now, Log: g.Log})
 	}
 	if g.Instances != nil {
 		c.Client, c.List = g.Instances, g.Instances.List

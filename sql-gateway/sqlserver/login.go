@@ -101,7 +101,7 @@ func (b backend) checkAccount(a *account.Account, l *wire.Login) error {
 		return l.Denied()
 	case a.Locked:
 		return sqlerr.Errorf(codeAccountLocked, "Access denied for user '%s'@'%s'. Account is locked.", a.User, l.Host)
-	case !l.HandlesExpired && a.PasswordExpired(time.Now(), b.gw.Globals.Int("default_password_lifetime")):
+	case !l.HandlesExpired && a.PasswordExpired(b.gw.Clock.Now(), b.gw.Globals.Int("default_password_lifetime")):
 		return mysql.NewErr(mysql.ErrMustChangePasswordLogin)
 	}
 	return b.gw.Quotas.Use(a, time.Now(), 1, 0, 0)
@@ -113,7 +113,7 @@ func (b backend) countFailures(ctx context.Context, a *account.Account, l *wire.
 	if a.MaxFailures == 0 || a.LockDays == 0 {
 		return nil
 	}
-	now := time.Now().Unix()
+	now := b.gw.Clock.Now().Unix()
 	failures, err := b.gw.Catalog.CountLogin(ctx, a.Name, func(f *account.Failures) {
 		if f.Count >= a.MaxFailures && a.LockDays > 0 && now >= f.Last+a.LockDays*daySeconds {
 			*f = account.Failures{} // the block has expired

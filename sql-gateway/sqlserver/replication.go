@@ -4,7 +4,6 @@ import (
 	"context"
 	"math/rand/v2"
 	"net"
-	"time"
 
 	driver "github.com/go-sql-driver/mysql"
 
@@ -30,7 +29,7 @@ func (s *Server) newChannels() *replica.Manager {
 	g := s.gw
 	election := g.Peers.Member.NewLockElection()
 	return replica.NewManager(replica.Options{
-		ID: s.cfg.GatewayID, Cluster: g.Peers.Member.Cluster, Client: g.Client, Now: time.Now, Logger: g.Log,
+		ID: s.cfg.GatewayID, Cluster: g.Peers.Member.Cluster, Client: g.Client, Now: g.Clock.Now, Logger: g.Log,
 		Lead: func(ctx context.Context, channel string) (bool, error) {
 			return election.Campaign(ctx, replicaLock+channel)
 		},

@@ -116,13 +116,13 @@ func newGateway(cfg Config) (*session.Gateway, error) {
 		return nil, err
 	}
 	return &session.Gateway{
-		Release: cfg.Version, Started: time.Now(),
+		Release: cfg.Version, Started: time.Now(), Clock: cfg.Clock,
 		SkipGrantTables: cfg.SkipGrantTables, Log: log, Tasks: taskgroup.New(),
 		Client: cfg.Client, Views: session.NewViewRegistry(),
 		Memory: cfg.Memory, Spill: cfg.Spill, Modules: cfg.Modules, Admission: admission.NewQueue(cfg.Memory),
 		Governor:    resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: log}),
 		Connections: connections.NewRegistry(recorder, log), Insight: recorder, Audit: cfg.Audit,
-		Peers: new(peers.Cluster), Etcd: cfg.Etcd, Cluster: cfg.Cluster, Instances: cfg.Instances,
+		Peers: &peers.Cluster{Clock: cfg.Clock}, Etcd: cfg.Etcd, Cluster: cfg.Cluster, Instances: cfg.Instances,
 		Placement: &placement.Sync{Driver: cfg.Placement}, Changes: cfg.Changes,
 		Files: serverfiles.Access{Local: cfg.Files, S3: cfg.S3, Spill: cfg.Spill},
 	}, nil
@@ -138,10 +138,11 @@ func (s *Server) addServices() {
 		Client: g.Client, Catalog: g.Catalog, SafePoints: cfg.SafePoints, Insight: g.Insight, ReadOnly: g.ReadOnly,
 	}
 	g.TableLocks = tablelock.NewHolders(g.Catalog, g.Tasks, g.Log)
-	g.Watches = &resourcegroup.Watches{Catalog: g.Catalog, Tasks: g.Tasks, Source: g.Peers.Self.Addr, Log: g.Log}
+	g.Watches = &resourcegroup.Watches{Catalog: g.Catalog, Tasks: g.Tasks, Source: g.Peers.Self.Addr, Clock: g.Clock, Log: g.Log}
 	g.Backups = &backup.Gateway{
 		Client: g.Client, Catalog: g.Catalog, Etcd: g.Etcd, SafePoints: cfg.SafePoints, Keyspaces: cfg.Keyspaces,
 		ClusterID: cfg.ClusterID, Release: g.Release, Origin: cfg.BackupOrigin, Stores: cfg.Backups, Files: g.Files, Log: g.Log,
+		Clock: g.Clock,
 	}
 	g.Channels, g.History = s.newChannels(), s.newHistory()
 }
@@ -156,7 +157,7 @@ func (s *Server) openCatalog() (err error) {
 	s.gw.Catalog, err = catalog.Open(s.gw.Tasks.Context(), catalog.FromClient(s.gw.Client), catalog.Options{
 		ID: s.cfg.GatewayID, Lease: s.lease, Logger: s.gw.Log, Virtual: infoschema.Tables(),
 		Copier: ddl.NewCopier, CheckRows: ddl.CheckForeignKeys, CheckPartition: ddl.CheckPartition,
-		TypeExpr: bind.ExprType, Stopping: s.interrupted, Now: time.Now,
+		TypeExpr: bind.ExprType, Stopping: s.interrupted, Now: s.gw.Clock.Now,
 		RootPassword: s.cfg.RootPassword, Features: s.gw.Client.Features(), Bootstrapped: bootstrapped,
 		Spread: s.spreadsTables, Compatibility: s.cfg.Compatibility, ForwardAutoIDs: s.cfg.ForwardAutoIDs,
 		CheckViews: s.gw.Views.CheckAlteration, Notify: s.gw.Peers.NotifySchemaChange, HistogramBytes: s.cfg.Memory.Limit() / 4,

@@ -47,23 +47,32 @@ const (
 type Options struct {
 	// API is the version that the store speaks; the zero value is V1.
 	API kvrpcpb.APIVersion
-	// Now tells when pairs expire. Nil: nothing does, which is right for V1 alone.
+	// Now is the clock. Nil: nothing expires, which is right for V1 alone.
 	Now func() time.Time
+	// Reached returns the time that has certainly passed. Pairs expire by it, and get their expiry time from Now. Nil: Now.
+	Reached func() time.Time
 }
 
 // Service is the raw API of a store. Safe for concurrent use.
 type Service struct {
 	form
 	store storage.Store
-	now   func() uint64         // seconds since 1970
-	order [stripes]sync.RWMutex // by hash of the key; taken in ascending order
+	// now is Options.Reached, and writeTime is Options.Now, in seconds since 1970.
+	now, writeTime func() uint64
+	order          [stripes]sync.RWMutex // by hash of the key; taken in ascending order
 }
 
 // New returns a service on store.
 func New(store storage.Store, o Options) *Service {
-	s := &Service{form: form{o.API}, store: store, now: func() uint64 { return 0 }}
-	if o.Now != nil && s.expires() {
-		s.now = func() uint64 { return uint64(max(o.Now().Unix(), 0)) }
+	s := &Service{form: form{o.API}, store: store}
+	seconds := func(clock func() time.Time) func() uint64 {
+		if clock == nil || !s.expires() {
+			return func() uint64 { return 0 }
+		}
+		return func() uint64 { return uint64(max(clock().Unix(), 0)) }
+	}
+	if s.now, s.writeTime = seconds(o.Reached), seconds(o.Now); o.Reached == nil {
+		s.now = s.writeTime
 	}
 	return s
 }

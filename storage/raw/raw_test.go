@@ -141,3 +141,21 @@ func TestSweepSparesNewValues(t *testing.T) {
 		require.Equal(t, value, string(get.Value))
 	}
 }
+
+// A pair gets its expiry time from the store's best estimate, and expires only when that time has certainly passed.
+func TestPairsExpireByReachedTime(t *testing.T) {
+	now, reached := time.Unix(1000, 0), time.Time{}
+	s := New(storagetest.New(t), Options{
+		API: kvrpcpb.APIVersion_V1TTL, Now: func() time.Time { return now }, Reached: func() time.Time { return reached },
+	})
+	resp, err := s.Put(ctx, &kvrpcpb.RawPutRequest{Context: storagetest.Context(), Key: []byte("k"), Value: []byte("v"), Ttl: 10})
+	require.NoError(t, err)
+	require.Empty(t, resp.Error)
+	now = time.Unix(9000, 0)
+	for _, step := range []struct{ reached, deleted int }{{-1, 0}, {1009, 0}, {1011, 1}} {
+		reached = time.Unix(int64(step.reached), 0)
+		deleted, err := s.Sweep(ctx, storage.Region{ID: storagetest.RegionID})
+		require.NoError(t, err)
+		require.Equal(t, step.deleted, deleted, "at %d", step.reached)
+	}
+}

@@ -43,7 +43,7 @@ func (s *Service) put(ctx context.Context, pb *kvrpcpb.Context, cfName string, f
 	if err != nil {
 		return &refusal{err}
 	}
-	mods, now := make([]storage.Modify, len(pairs)), s.now()
+	mods, now := make([]storage.Modify, len(pairs)), s.writeTime()
 	for i, p := range pairs {
 		key, err := s.storedKey(p.GetKey())
 		if err != nil {
@@ -213,7 +213,7 @@ func (s *Service) compareAndSwap(ctx context.Context, req *kvrpcpb.RawCASRequest
 	if resp.PreviousNotExist != req.PreviousNotExist || !bytes.Equal(current, req.PreviousValue) && current != nil {
 		return nil
 	}
-	mod := storage.Modify{Op: storage.OpPut, CF: cf, Key: key, Value: s.value(req.Value, ttl(0), now)}
+	mod := storage.Modify{Op: storage.OpPut, CF: cf, Key: key, Value: s.value(req.Value, ttl(0), s.writeTime())}
 	if req.Delete {
 		mod = storage.Modify{Op: storage.OpDelete, CF: cf, Key: key}
 	}

@@ -63,10 +63,17 @@ const (
 
 // newHTTPClient gives one that makes a connection for each request: a kept one may have fallen silent meanwhile.
 func newHTTPClient(secure *certificate.Mutual, router *channel.Router) *http.Client {
+	transport := NewHTTPTransport(secure, router.Connect)
+	transport.DisableKeepAlives = true
+	return &http.Client{Transport: transport}
+}
+
+// NewHTTPTransport returns a transport for requests to placement drivers, over the connections that connect opens.
+func NewHTTPTransport(secure *certificate.Mutual, connect channel.DialFunc) *http.Transport {
 	dial := func(ctx context.Context, _, addr string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
-		return router.Connect(ctx, addr)
+		return connect(ctx, addr)
 	}
 	dialTLS := func(ctx context.Context, network, addr string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(addr)
@@ -81,9 +88,7 @@ func newHTTPClient(secure *certificate.Mutual, router *channel.Router) *http.Cli
 		config.ServerName = host
 		return tls.Client(conn, config), nil // the transport performs the handshake
 	}
-	return &http.Client{Transport: &http.Transport{
-		DialContext: dial, DialTLSContext: dialTLS, ResponseHeaderTimeout: answerTimeout, DisableKeepAlives: true,
-	}}
+	return &http.Transport{DialContext: dial, DialTLSContext: dialTLS, ResponseHeaderTimeout: answerTimeout}
 }
 
 // errUnavailable is wrapped by the error of an HTTP request that has not reached a working leader.

@@ -78,6 +78,10 @@ func (r *rawRestore) writeFile(ctx context.Context, f RawFile) error {
 	defer func() { _ = in.Close() }() // read-only, so the error is irrelevant
 	to := r.c.Raw(kvclient.RawOptions{API: r.api, ColumnFamily: f.Family, AllKeyspaces: true})
 	keyspaces := *r.keyspaces
+	now, err := r.clock(ctx)
+	if err != nil {
+		return err
+	}
 	var batch []kvclient.Pair
 	for size := 0; ; {
 		key, val, ok, err := in.Next()
@@ -91,7 +95,7 @@ func (r *rawRestore) writeFile(ctx context.Context, f RawFile) error {
 		}
 		if ok {
 			size += len(key) + len(val)
-			pair, live, err := decodeRawPair(key, val, time.Now())
+			pair, live, err := decodeRawPair(key, val, now())
 			if err != nil {
 				return in.Damaged(err)
 			}
@@ -110,6 +114,16 @@ func (r *rawRestore) writeFile(ctx context.Context, f RawFile) error {
 			return nil
 		}
 	}
+}
+
+// clock returns the clock by which pairs expire. Its time is one that both this machine and the timestamps have reached.
+func (r *rawRestore) clock(ctx context.Context) (now func() time.Time, err error) {
+	ts, err := r.c.TS(ctx)
+	start := time.Now()
+	if stamped := tso.Time(ts); stamped.Before(start) {
+		return func() time.Time { return stamped.Add(time.Since(start)) }, err
+	}
+	return func() time.Time { return start.Add(time.Since(start)) }, err
 }
 
 // rawBatchBytes is the size at which a batch is sent.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 )
 
@@ -78,17 +79,19 @@ func (s *Scheduler) Run(ctx context.Context) {
 	})
 }
 
-// poll ends the terms that are over, and begins one for each schedule that has no owner.
+// poll ends the terms that are over, and begins one for each schedule that has no owner. A gateway with a wrong
+// clock owns none.
 func (s *Scheduler) poll(ctx context.Context, running *sync.WaitGroup) error {
 	all, now, err := s.Gateway.Schedules(ctx)
 	if err != nil {
 		return err
 	}
 	s.known.Store(&all)
+	outlier := s.Gateway.Clock.State() == clusterclock.Outlier
 	for name, t := range s.terms {
 		i := slices.IndexFunc(all, func(stored *Schedule) bool { return stored.Name == name })
 		obsolete := i < 0 || all[i].Revision != t.revision
-		if obsolete || all[i].Owner != s.ID {
+		if obsolete || all[i].Owner != s.ID || outlier {
 			t.cancel()
 		}
 		if obsolete && t.ended() {
@@ -96,7 +99,7 @@ func (s *Scheduler) poll(ctx context.Context, running *sync.WaitGroup) error {
 		}
 	}
 	for _, stored := range all {
-		if s.mayCampaign(stored.Name, now) {
+		if !outlier && s.mayCampaign(stored.Name, now) {
 			err = errors.Join(err, s.campaign(ctx, stored.Name, now, running))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/codec/tso"
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
@@ -24,6 +25,7 @@ import (
 
 // Gateway has what the BACKUP and RESTORE statements and the backup schedules of a gateway share.
 type Gateway struct {
+	Clock   *clusterclock.Clock
 	Client  *kvclient.Client
 	Catalog *catalog.Catalog
 	Etcd    *clientv3.Client
@@ -120,7 +122,7 @@ func (g *Gateway) Open(stmt *ast.BRIEStmt, zone *time.Location) (*Statement, err
 				return nil, err
 			}
 		case o.Tp == ast.BRIEOptionBackupTimeAgo && !restores:
-			at = tso.At(time.Now().Add(-time.Duration(o.UintValue)))
+			at = tso.At(g.Clock.Now().Add(-time.Duration(o.UintValue)))
 		case o.Tp == ast.BRIEOptionBackupTSO && !restores:
 			at = o.UintValue
 		case o.Tp == ast.BRIEOptionBackupTS && !restores, o.Tp == ast.BRIEOptionRestoredTS && restores:

@@ -44,6 +44,15 @@ func (w *Worker) lead(ctx context.Context, now uint64) (s *state, leads bool, er
 	return s, err == nil, err
 }
 
+// resign ends this gateway's lease, if it may have one.
+func (w *Worker) resign(ctx context.Context) (err error) {
+	if w.leads {
+		err = w.election().Resign(ctx)
+		w.leads = err != nil
+	}
+	return err
+}
+
 // ran notes a run.
 func (w *Worker) ran(ctx context.Context, now, safePoint uint64) error {
 	_, err := w.election().Update(ctx, func(_ *kvclient.Txn, s *state) (*state, error) {

@@ -42,7 +42,7 @@ type SafePoints interface {
 	HasFullDisk(ctx context.Context) (bool, error)
 }
 
-// Options of a Worker. All but Logger and Tick are needed.
+// Options of a Worker. All but Abstains, Logger and Tick are needed.
 type Options struct {
 	// ID tells this gateway from others.
 	ID         string
@@ -53,6 +53,8 @@ type Options struct {
 	OldestTS func(from uint64) uint64
 	// IsGone is coordination.Election.IsGone.
 	IsGone func(ctx context.Context, gateway string) bool
+	// Abstains, if not nil, reports whether this gateway leaves the collection to others. It still protects its transactions.
+	Abstains func() bool
 	// Apply receives the settings of the cluster whenever they are read.
 	Apply func(Settings)
 	// Purge removes the rows of tables that were dropped before a safe point.
@@ -66,6 +68,7 @@ type Options struct {
 type Worker struct {
 	o       Options
 	barrier bool // is set
+	leads   bool // has held the lease since it last resigned
 }
 
 // New makes a Worker; Run is its life.
@@ -110,7 +113,11 @@ func (w *Worker) Step(ctx context.Context) error {
 	if err := w.hold(ctx, now, settings); err != nil {
 		return err
 	}
+	if w.o.Abstains != nil && w.o.Abstains() {
+		return w.resign(ctx)
+	}
 	state, leads, err := w.lead(ctx, now)
+	w.leads = w.leads || leads
 	if err != nil || !leads || !settings.Enable {
 		return err
 	}

@@ -28,7 +28,7 @@ func peerMessage(number uint32, addr string, at int64) []byte {
 
 // Password returns the password with which this gateway logs in to the gateway at addr.
 func (c *Cluster) Password(addr string) string {
-	number, at := c.Member.Number(), time.Now().Unix()
+	number, at := c.Member.Number(), c.Clock.Now().Unix()
 	signature := ed25519.Sign(c.peerKey, peerMessage(number, addr, at))
 	return fmt.Sprintf("%d %d %s", number, at, base64.RawStdEncoding.EncodeToString(signature))
 }
@@ -67,7 +67,7 @@ func (c *Cluster) isSigned(ctx context.Context, password, addr string) bool {
 		return false
 	}
 	signature, err := base64.RawStdEncoding.DecodeString(text)
-	if skew := time.Since(time.Unix(at, 0)); err != nil || skew.Abs() > peerClockSkew {
+	if skew := c.Clock.Now().Sub(time.Unix(at, 0)); err != nil || skew.Abs() > peerClockSkew {
 		return false
 	}
 	gateways, err := c.Gateways(ctx)

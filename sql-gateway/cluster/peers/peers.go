@@ -15,6 +15,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/liveness"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -24,6 +25,7 @@ import (
 // Cluster is this gateway's registration in the cluster, and its client for the other gateways. Its fields do not change after
 // Join.
 type Cluster struct {
+	Clock  *clusterclock.Clock
 	Member *coordination.Member // nil until Join
 	// Self describes this gateway. Its number is not set, because that may change; see Member.Number.
 	Self coordination.Gateway

@@ -17,6 +17,7 @@ import (
 // QueryWatch runs QUERY WATCH.
 type QueryWatch struct {
 	Catalog *catalog.Catalog
+	Now     time.Time
 	// Eval evaluates an expression and formats the result as text.
 	Eval func(ast.ExprNode) (text string, null bool, err error)
 	// Key returns the text, SQL digest or plan digest of the statement in text.
@@ -26,7 +27,7 @@ type QueryWatch struct {
 // Add runs QUERY WATCH ADD, and returns the ID of the watch.
 func (q QueryWatch) Add(ctx context.Context, stmt *ast.AddQueryWatchStmt) (int64, error) {
 	group, err := q.group(ast.NewCIStr(schema.DefaultResourceGroup), nil)
-	w := schema.RunawayWatch{Begin: time.Now().Unix()}
+	w := schema.RunawayWatch{Begin: q.Now.Unix()}
 	for _, o := range stmt.QueryWatchOptionList {
 		if err != nil {
 			return 0, err

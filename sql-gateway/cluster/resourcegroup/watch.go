@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/taskgroup"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -23,6 +24,7 @@ type Watches struct {
 	Tasks *taskgroup.Group
 	// Source is the address of this gateway.
 	Source string
+	Clock  *clusterclock.Clock
 	Log    *slog.Logger
 }
 
@@ -67,11 +69,11 @@ func (w *Watcher) watches(by string) map[string]*schema.RunawayWatch {
 
 // ByText returns the watch that matches the statement's text or SQL digest, or nil. It needs no plan.
 func (w *Watcher) ByText() *schema.RunawayWatch {
-	if found := activeWatch(w.watches(schema.WatchExact)[w.text]); found != nil {
+	if found := w.all.active(w.watches(schema.WatchExact)[w.text]); found != nil {
 		return found
 	}
 	if similar := w.watches(schema.WatchSimilar); len(similar) > 0 {
-		return activeWatch(similar[w.digest()])
+		return w.all.active(similar[w.digest()])
 	}
 	return nil
 }
@@ -79,12 +81,12 @@ func (w *Watcher) ByText() *schema.RunawayWatch {
 // ByPlan returns the watch that matches the statement's plan digest, or nil.
 func (w *Watcher) ByPlan(digest string) *schema.RunawayWatch {
 	w.plan.Store(&digest)
-	return activeWatch(w.watches(schema.WatchPlan)[digest])
+	return w.all.active(w.watches(schema.WatchPlan)[digest])
 }
 
-// activeWatch returns w, or nil if w is nil or has expired.
-func activeWatch(w *schema.RunawayWatch) *schema.RunawayWatch {
-	if w == nil || w.Ended(time.Now()) {
+// active returns w, or nil if w is nil or has expired.
+func (ws *Watches) active(w *schema.RunawayWatch) *schema.RunawayWatch {
+	if w == nil || w.Ended(ws.Clock.Now()) {
 		return nil
 	}
 	return w
@@ -110,7 +112,7 @@ func (w *Watcher) watchKey(by string) string {
 // Quarantine adds, in the background, the watch that the group's QUERY_LIMIT specifies. rule describes the limit that the statement
 // exceeded.
 func (w *Watcher) Quarantine(rule string) {
-	l, begin := w.group.QueryLimit, time.Now()
+	l, begin := w.group.QueryLimit, w.all.Clock.Now()
 	watch := schema.RunawayWatch{
 		WatchList: schema.WatchList{Group: w.group.Name, By: l.Watch}, Text: w.watchKey(l.Watch),
 		Action: l.Action, SwitchGroup: l.SwitchGroup,
@@ -125,7 +127,7 @@ func (w *Watcher) Quarantine(rule string) {
 	w.added = make(chan struct{})
 	w.all.Tasks.Go(func() {
 		defer close(w.added)
-		if activeWatch(w.all.Catalog.Current().WatchesOn(watch.WatchList)[watch.Text]) != nil {
+		if w.all.active(w.all.Catalog.Current().WatchesOn(watch.WatchList)[watch.Text]) != nil {
 			return // another statement has already added the watch
 		}
 		ctx, cancel := context.WithTimeout(w.all.Tasks.Context(), watchWait)
@@ -162,7 +164,7 @@ func PlanDigest(in *insight.Recorder, rows [][]string) string {
 
 // RemoveEnded deletes expired runaway watches from the catalog.
 func (ws *Watches) RemoveEnded(ctx context.Context) {
-	now := time.Now()
+	now := ws.Clock.Reached()
 	ended := func(w *schema.RunawayWatch) bool { return w.Ended(now) }
 	if !slices.ContainsFunc(ws.Catalog.Current().RunawayWatches(), ended) {
 		return

@@ -44,6 +44,7 @@ type Options struct {
 	Tables   func() []Table
 	// Delete deletes the rows of a table that had expired when the job began.
 	Delete func(ctx context.Context, t Table, job Progress) error
+	// Now returns a time that has certainly passed, or the zero time if none is known.
 	Now    func() time.Time
 	Logger *slog.Logger
 	// Tick is the interval between scheduling rounds. The default is 10 s.
@@ -96,7 +97,8 @@ func (w *Worker) Run(ctx context.Context) {
 // Wait waits until no job is running.
 func (w *Worker) Wait() { w.jobs.Wait() }
 
-// errJobCancelled cancels a job when its table is dropped or loses its TTL, or when jobs are disabled.
+// errJobCancelled cancels a job when its table is dropped or loses its TTL, when jobs are disabled, or when another gateway
+// is to run them.
 var errJobCancelled = errors.New("cancelled")
 
 // Step runs one scheduling round: it cancels the jobs that may no longer run and starts those that are due.
@@ -111,7 +113,7 @@ func (w *Worker) Step(ctx context.Context) error {
 	now := w.o.Now()
 	settings := w.o.Settings(now)
 	tables := map[int64]Table{}
-	if settings.Enable {
+	if settings.Enable && !now.IsZero() {
 		for _, t := range w.o.Tables() {
 			tables[t.ID] = t
 		}
@@ -125,8 +127,14 @@ func (w *Worker) Step(ctx context.Context) error {
 		return nil
 	}
 	leads, err := w.o.Leads(ctx)
-	if err != nil || !leads {
+	if err != nil {
 		return err
+	}
+	if !leads {
+		for _, r := range w.running {
+			r.cancel(errJobCancelled)
+		}
+		return nil
 	}
 	states, err := Load(ctx, w.o.Client)
 	if err != nil {
@@ -163,7 +171,7 @@ func (w *Worker) startIfDue(ctx context.Context, t Table, s State, now time.Time
 	}
 	if s.Current != nil { // the job's owner has died
 		s.finishCurrent(now, "timeout")
-	} else if s.Last != nil && now.Before(s.Last.Start.Add(t.Every)) {
+	} else if s.Last != nil && now.Sub(s.Last.Start).Abs() < t.Every { // a start far in the future is that of a wrong clock
 		return nil
 	}
 	s.Table, s.DB, s.Name = t.ID, t.DB, t.Name

@@ -26,6 +26,8 @@ type Options struct {
 	Process Process
 	Dir     Dir // if it is nil, only the most recent frames are kept, in memory
 	Now     func() time.Time
+	// Reached returns a time that has certainly passed. Files expire by it. If it is nil, they expire by the times of frames.
+	Reached func() time.Time
 	Log     *slog.Logger
 }
 
@@ -240,6 +242,14 @@ func (r *Recorder) stop() {
 	}
 }
 
+// reached limits an instant to the time that has certainly passed.
+func (r *Recorder) reached(at int64) int64 {
+	if r.opts.Reached == nil {
+		return at
+	}
+	return min(at, r.opts.Reached().Unix())
+}
+
 // flush writes the closed windows. Only one goroutine may call it.
 func (r *Recorder) flush() {
 	if r.opts.Dir == nil {
@@ -252,7 +262,7 @@ func (r *Recorder) flush() {
 		for t := &r.tiers[i]; len(t.unwritten) > 0 && err == nil; {
 			f, dropped := t.unwritten[0], t.dropped
 			r.mu.Unlock()
-			if err = t.files.write(f, dropped); err == nil && i+1 < len(r.tiers) {
+			if err = t.files.write(f, dropped, r.reached(f.Begin)); err == nil && i+1 < len(r.tiers) {
 				err = t.files.removeBefore(dropped) // after a restart, the coarser tier must still replace the gap
 			}
 			r.mu.Lock()

@@ -246,6 +246,20 @@ func TestContinuesAfterTheClockIsSetBack(t *testing.T) {
 	f.requireComplete()
 }
 
+func TestUnconfirmedTimeExpiresNothing(t *testing.T) {
+	f := newFixture(t)
+	f.run(50, 3600)
+	right, recorded := f.now, slices.Clone(f.recorded)
+	f.opts.Reached = func() time.Time { return time.Unix(right, 0) }
+	f.now += 30 * 86400
+	f.advance()
+	f.run(50, 60)
+	f.now, f.recorded = right+2*CoarseStep, recorded
+	f.advance()
+	f.run(50, 60)
+	f.requireComplete()
+}
+
 func TestFoldingKeepsTotalsAndFaults(t *testing.T) {
 	f := newFixture(t)
 	f.Event(Fault, "disk")

@@ -64,13 +64,14 @@ func (s *segments) snapshot() []segment {
 	return slices.Clone(s.list)
 }
 
-// write appends a frame, after it has made room for it. gapEnd is the end of the last frame that was not written.
-func (s *segments) write(f *Frame, gapEnd int64) error {
+// write appends a frame, after it has made room for it. gapEnd is the end of the last frame that was not written. Files
+// expire as of now.
+func (s *segments) write(f *Frame, gapEnd, now int64) error {
 	record, err := encodeRecord(f)
 	if err != nil {
 		return err
 	}
-	if err := s.trim(f.Begin, int64(len(record))); err != nil {
+	if err := s.trim(now, int64(len(record))); err != nil {
 		return err
 	}
 	if s.out == nil || s.list[len(s.list)-1].bytes >= s.bytes/segmentsPerTier ||
