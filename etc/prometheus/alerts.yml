@@ -180,6 +180,23 @@ groups:
           summary: "{{ $labels.instance }} cannot reach the majority of the placement drivers."
           runbook: Check the peer port (2380) in both directions; see docs/operating/network-faults.md.
 
+  - name: scree-clocks
+    rules:
+      - alert: ScreeClockWrong
+        expr: scree_clock_outlier == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the cluster's time. The process is not ready and runs no jobs."
+          runbook: Correct the machine's clock, and the process recovers by itself; see docs/operating/clocks.md.
+      - alert: ScreeClocksUnconfirmed
+        expr: scree_clock_unconfirmed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} finds no majority of clocks that agree."
+          runbook: Check NTP on all machines, and start those that are down; see docs/operating/clocks.md.
+
   - name: scree-etcd
     rules:
       - alert: ScreeEtcdFillingUp
