@@ -12,6 +12,8 @@ type autoIncSettings struct {
 	step, offset uint64 // auto_increment_increment and auto_increment_offset
 	// next is insert_id, the value for the statement's first row. If it is 0, that value is generated like the others.
 	next uint64
+	// nextUsed is set once a row has got next.
+	nextUsed bool
 }
 
 func readAutoIncSettings(vars scalar.Vars) *autoIncSettings {

@@ -10,18 +10,17 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// addShardBits sets the shard bits in the generated values of an AUTO_RANDOM column, and returns the first row's value. All rows
-// get the same random shard. first and last are the smallest and the largest generated value. Plain AUTO_INCREMENT values are left
-// unchanged.
-func (tg *target) addShardBits(rows [][]datum.Datum, first, last uint64) (uint64, error) {
+// addShardBits sets the shard bits in the generated values of an AUTO_RANDOM column. All rows get the same random shard. last is
+// the largest generated value. Plain AUTO_INCREMENT values are left unchanged.
+func (tg *target) addShardBits(rows [][]datum.Datum, last uint64) error {
 	f := tg.fields[tg.autoInc]
 	a := f.AutoRandom
 	if a == nil {
-		return first, nil
+		return nil
 	}
 	bits := a.NumberBits(column.IsUnsigned(f.ft))
 	if last>>bits != 0 {
-		return 0, errorf(mysql.ErrAutoincReadFailed)
+		return errorf(mysql.ErrAutoincReadFailed)
 	}
 	random := rand.Uint64
 	if e := tg.env.Plan.Expr; e != nil && e.Random != nil {
@@ -31,7 +30,7 @@ func (tg *target) addShardBits(rows [][]datum.Datum, first, last uint64) (uint64
 	for _, r := range rows {
 		r[tg.autoInc] = autoIncDatum(f, AutoIncrementValue(r[tg.autoInc])|shard)
 	}
-	return first | shard, nil
+	return nil
 }
 
 // checkExplicit rejects an explicit value for an AUTO_RANDOM column unless the session allows it. It returns the value without its

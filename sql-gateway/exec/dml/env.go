@@ -175,7 +175,7 @@ type Usage interface {
 	RowCounts(t *schema.Table) *insight.RowCounts
 }
 
-// IDs allocates row numbers; the catalog implements it with cached ranges that are persistent before use.
+// IDs allocates row numbers; see package autoid.
 type IDs interface {
 	// NextAutoInc returns the first of n consecutive AUTO_INCREMENT values.
 	NextAutoInc(ctx context.Context, t *schema.Table, n uint64) (uint64, error)

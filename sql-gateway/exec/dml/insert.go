@@ -108,7 +108,7 @@ func (in *inserter) writeRows(ctx context.Context) error {
 	for _, r := range in.rows {
 		in.numbered = append(in.numbered, in.tg.autoInc >= 0 && in.tg.wantsNumber(r))
 	}
-	if _, err := in.tg.numberRows(ctx, in.rows); err != nil {
+	if err := in.tg.numberRows(ctx, in.rows); err != nil {
 		return err
 	}
 	if err := in.dropUnroutable(); err != nil {
@@ -172,7 +172,9 @@ func (in *inserter) wrote(r []datum.Datum, generated bool) {
 		return
 	}
 	id := AutoIncrementValue(r[in.tg.autoInc])
-	in.res.LastNumber = id
+	if in.res.LastNumber = id; generated {
+		in.tg.unused.dropThrough(id)
+	}
 	if generated && in.res.LastInsertID == 0 {
 		in.res.LastInsertID = id
 	}
@@ -215,7 +217,7 @@ func (in *inserter) writeChecked(ctx context.Context, rowID int64) error {
 		return err
 	}
 	for i := range rows {
-		if err := in.writeRow(ctx, known, i); err != nil {
+		if err := in.writeNumbered(ctx, known, i, rowID); err != nil {
 			return err
 		}
 	}

@@ -13,10 +13,10 @@ import (
 type fieldType = tipb.FieldType
 
 // numberRows gives AUTO_INCREMENT values to the rows that ask for one, in order, and makes later values greater than those
-// that rows bring with them. It returns the first generated value, 0 if there is none.
-func (tg *target) numberRows(ctx context.Context, rows [][]datum.Datum) (first uint64, err error) {
+// that rows bring with them.
+func (tg *target) numberRows(ctx context.Context, rows [][]datum.Datum) error {
 	if tg.autoInc < 0 {
-		return 0, nil
+		return nil
 	}
 	for i := 0; i < len(rows); {
 		run := i
@@ -24,12 +24,8 @@ func (tg *target) numberRows(ctx context.Context, rows [][]datum.Datum) (first u
 			run++
 		}
 		if run > i {
-			got, err := tg.generate(ctx, rows[i:run])
-			if err != nil {
-				return 0, err
-			}
-			if first == 0 {
-				first = got
+			if err := tg.generate(ctx, rows[i:run]); err != nil {
+				return err
 			}
 			i = run
 			continue
@@ -38,17 +34,24 @@ func (tg *target) numberRows(ctx context.Context, rows [][]datum.Datum) (first u
 		for ; i < len(rows) && !tg.wantsNumber(rows[i]); i++ {
 			given, err := tg.checkExplicit(positive(tg.fields[tg.autoInc], rows[i][tg.autoInc]))
 			if err != nil {
-				return 0, err
+				return err
 			}
 			greatest = max(greatest, given)
 		}
-		if greatest > 0 {
-			if err := tg.env.IDs.BumpAutoInc(ctx, tg.table, greatest); err != nil {
-				return 0, err
-			}
+		if err := tg.skipTo(ctx, greatest); err != nil {
+			return err
 		}
 	}
-	return first, nil
+	return nil
+}
+
+// skipTo makes later AUTO_INCREMENT values greater than one that the statement has been given.
+func (tg *target) skipTo(ctx context.Context, given uint64) error {
+	if given == 0 {
+		return nil
+	}
+	tg.unused.dropThrough(given)
+	return tg.env.IDs.BumpAutoInc(ctx, tg.table, given)
 }
 
 // advanceAutoInc makes later AUTO_INCREMENT values greater than the one that an update has assigned to a row.
@@ -57,10 +60,10 @@ func (tg *target) advanceAutoInc(ctx context.Context, was, now []datum.Datum) er
 		return nil
 	}
 	f, d := tg.fields[tg.autoInc], now[tg.autoInc]
-	if f.AutoRandom != nil || d.IsNull() || sameDatum(f, was[tg.autoInc], d) || positive(f, d) == 0 {
+	if f.AutoRandom != nil || d.IsNull() || sameDatum(f, was[tg.autoInc], d) {
 		return nil
 	}
-	return tg.env.IDs.BumpAutoInc(ctx, tg.table, positive(f, d))
+	return tg.skipTo(ctx, positive(f, d))
 }
 
 // wantsNumber holds for NULL, and for 0 unless NO_AUTO_VALUE_ON_ZERO is set.
@@ -88,33 +91,37 @@ func positive(f *field, d datum.Datum) uint64 {
 	}
 }
 
-func (tg *target) generate(ctx context.Context, rows [][]datum.Datum) (uint64, error) {
+func (tg *target) generate(ctx context.Context, rows [][]datum.Datum) error {
 	f := tg.fields[tg.autoInc]
 	if tg.numbers == nil {
 		tg.numbers = readAutoIncSettings(tg.env.Plan.Vars)
 	}
-	if given := tg.numbers.next; given != 0 {
-		tg.numbers.next = 0
-		rows[0][tg.autoInc] = autoIncDatum(f, given)
-		err := tg.env.IDs.BumpAutoInc(ctx, tg.table, given)
-		if err == nil && len(rows) > 1 {
-			_, err = tg.generate(ctx, rows[1:])
+	if given := tg.numbers.next; given != 0 && !tg.numbers.nextUsed {
+		tg.numbers.nextUsed = true
+		rows[0][tg.autoInc], rows = autoIncDatum(f, given), rows[1:]
+		if err := tg.skipTo(ctx, given); err != nil {
+			return err
 		}
-		return given, err
+	}
+	for ; len(rows) > 0 && len(tg.unused) > 0; rows = rows[1:] {
+		rows[0][tg.autoInc] = autoIncDatum(f, tg.unused.pop())
 	}
 	n := uint64(len(rows))
+	if n == 0 {
+		return nil
+	}
 	first, step, err := tg.allocAutoInc(ctx, n)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	last := first + (n-1)*step
 	if column.KindOf(f.ft) != column.Float64 && last > f.MaxInteger() {
-		return 0, errorf(mysql.ErrAutoincReadFailed)
+		return errorf(mysql.ErrAutoincReadFailed)
 	}
 	for i, r := range rows {
 		r[tg.autoInc] = autoIncDatum(f, first+uint64(i)*step)
 	}
-	return tg.addShardBits(rows, first, last)
+	return tg.addShardBits(rows, last)
 }
 
 func autoIncDatum(f *field, v uint64) datum.Datum {

@@ -17,6 +17,7 @@ type target struct {
 	table      *schema.Table
 	indexes    []*index         // the layout's, or with partitions, ones for the partition that keys are made for
 	numbers    *autoIncSettings // of autoInc, once it is needed
+	unused     numberQueue      // generated values of autoInc that no row has
 	mem        arena            // of what is written
 	texts      arena            // of what is read
 	work       *workspace       // never nil
