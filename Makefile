@@ -148,7 +148,7 @@ sim: ## stores in a seeded simulation: make sim SEEDS=1000 FIRST=1 TESTS=.; make
 	$(SIM) ./raftstore/raftsim $(SIMARGS)
 
 sim-txn: ## whole clusters with transactions in a seeded simulation, with the same variables
-	$(SIM) -run 'TestSeeds|TestNodes$$|TestMultiRegion|TestValidating|TestWritePrepared|TestSerializable|TestRangeLocks|TestColumns|TestDirectories|TestRecovery' ./tests/sim $(SIMARGS) -column-seeds $(SEEDS)
+	$(SIM) -run 'TestSeeds|TestNodes$$|TestMultiRegion|TestValidating|TestWritePrepared|TestSerializable|TestRangeLocks|TestColumns|TestDirectories|TestRecovery|TestAutoIncrement$$' ./tests/sim $(SIMARGS) -column-seeds $(SEEDS) -autoinc-seeds $(SEEDS)
 
 differential: ## generated statements with and without optimizations: make differential SEEDS=20 STATEMENTS=2000, or SEED=7; JUDGE adds MySQL
 	$(GO) test -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \

@@ -35,7 +35,7 @@ var layers = []string{
 	"executor executor/analyze executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog raftstore/slowstore",
 	"storage/columnar/vectorindex",
 	"storage/txn storage/raw storage/columnar raftstore storage/kvclient",
-	"storage/columnar/replicas",
+	"storage/columnar/replicas storage/autoinc",
 	"coprocessor raftstore/raftsim server/hotspot executor/pairsort storage/backuptask",
 	"server/authz server/pd/cluster server/pd/claim server/pd/colocate",
 	"server/pd/schedule server/stopcheck",
@@ -84,7 +84,7 @@ var forbidden = []struct {
 }{
 	{from: "executor", to: "storage"},
 	{from: "storage", to: "executor", exceptions: []string{"executor/priority"}},
-	{from: "sql-gateway", to: "storage", exceptions: []string{"storage/kvclient", "storage/backuptask"}},
+	{from: "sql-gateway", to: "storage", exceptions: []string{"storage/kvclient", "storage/backuptask", "storage/autoinc"}},
 	{from: "sql-gateway", to: "raftstore"},
 	{from: "sql-gateway", to: "coprocessor"},
 	{from: "sql-gateway", to: "server"},

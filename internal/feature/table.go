@@ -74,4 +74,6 @@ var (
 	OptionalRevokes = since(7, "REVOKE IF EXISTS and IGNORE UNKNOWN USER in stored programs")
 
 	SpatialOperations = since(7, "ST_Union, ST_Equals and the other spatial functions of 0.7.0")
+
+	AutoIncrementOwner = since(8, "AUTO_INCREMENT values from the memory of their owner")
 )

@@ -42,11 +42,12 @@ var methods = byMethod(map[string]map[Need]string{
 		Admin: `SwitchMode GetMode Upload Compact SetDownloadSpeedLimit Download BatchDownload BatchDownloadLatestMVCC RawWrite
 			DuplicateDetect Apply ClearFiles SuspendImportRPC AddForcePartitionRange RemoveForcePartitionRange`,
 	},
-	"scree.Backfill":    {Member: `Run`},
-	"scree.Backup":      {Member: `Run`},
-	"scree.Consistency": {Admin: `Check`, Member: `Digest Discard VerifyColumns`},
-	"scree.Txn":         {Member: `ReadBarrier Prewrite PessimisticLock`},
-	"deadlock.Deadlock": {Admin: `GetWaitForEntries`, Member: `Detect`},
+	"scree.AutoIncrement": {Member: `Advance`},
+	"scree.Backfill":      {Member: `Run`},
+	"scree.Backup":        {Member: `Run`},
+	"scree.Consistency":   {Admin: `Check`, Member: `Digest Discard VerifyColumns`},
+	"scree.Txn":           {Member: `ReadBarrier Prewrite PessimisticLock`},
+	"deadlock.Deadlock":   {Admin: `GetWaitForEntries`, Member: `Detect`},
 	"arrow.flight.protocol.FlightService": {
 		Keys:   `DoGet GetFlightInfo GetSchema`,
 		Member: `DoPut DoAction DoExchange Handshake ListActions ListFlights PollFlightInfo`,

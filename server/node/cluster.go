@@ -24,6 +24,7 @@ import (
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/stopcheck"
+	"github.com/scree-db/scree/storage/autoinc"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -41,8 +42,7 @@ type Cluster struct {
 	stores  []*Store
 	dialer  *Dialer
 	demand  *demandMeter // nil unless the process is a node
-	autoIDs autoIDServer
-	whole   bool // see ClusterOptions.isWhole
+	whole   bool         // see ClusterOptions.isWhole
 	spill   *spill.Dir
 	memory  *executor.Memory
 	modules wasm.Cache
@@ -56,6 +56,9 @@ type Cluster struct {
 	tasks   sync.WaitGroup
 	running context.Context
 	end     context.CancelFunc
+
+	autoInc            autoinc.Service
+	closeAutoIncClient func() error // nil unless autoInc is running
 
 	cacheCut atomic.Int64 // see SetMemoryPressure
 	// stopRenewal ends the renewal of encryption keys.
@@ -93,8 +96,8 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	}
 	o.Coprocessor.Spill, o.Coprocessor.Modules, c.memory = c.spill, &c.modules, o.Coprocessor.Memory
 	for _, step := range []func(context.Context, ClusterOptions) error{
-		checkCertificate, releaseReserves, c.startClock, c.startPD, c.connect, c.compareClocks, c.rememberDrivers, c.startStores,
-		c.followOrders,
+		checkCertificate, releaseReserves, c.startClock, c.startPD, c.connect, c.startSharedAutoInc, c.compareClocks, c.rememberDrivers,
+		c.startStores, c.followOrders,
 	} {
 		if err := step(pdclient.WaitForLeader(ctx), o); err != nil {
 			return nil, errors.Join(err, c.Close())
@@ -103,6 +106,9 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	c.dialer = NewDialer(c.stores...)
 	c.dialer.UseTLS(o.TLS)
 	c.dialer.UseRouter(c.client.Router())
+	if c.whole {
+		c.startAutoInc(o, c.stores...)
+	}
 	c.servePlans(o)
 	c.stopSurveys = c.startStopCheck(o)
 	return c, nil
@@ -172,7 +178,7 @@ func (c *Cluster) driverOptions(o ClusterOptions) (pd.Options, error) {
 		TLS:           o.TLS,
 		Guard:         guard,
 		StopCheck:     &c.stop,
-		AutoIDs:       c.autoIDs.serve,
+		AutoIncrement: &c.autoInc,
 		PeerNames:     o.Access.AllowedCN,
 		Keys:          o.Keys,
 		Logger:        o.Logger.With("role", "pd"),
@@ -347,8 +353,11 @@ func (c *Cluster) Close() error {
 	if c.stop.BeginStop(); c.stopSurveys != nil {
 		c.stopSurveys()
 	}
+	if c.drainAutoInc(); c.whole {
+		err = c.closeAutoInc()
+	}
 	if c.dialer != nil {
-		err = c.dialer.Close()
+		err = errors.Join(err, c.dialer.Close())
 		if !c.whole && len(c.stores) == 1 { // others go on
 			c.stores[0].evacuate()
 		}
@@ -360,7 +369,7 @@ func (c *Cluster) Close() error {
 			closing.Go(func() error { errs[i] = s.Close(); return nil })
 		}
 	}
-	err = errors.Join(err, closing.Wait(), errors.Join(errs...))
+	err = errors.Join(err, closing.Wait(), errors.Join(errs...), c.closeAutoInc())
 	if c.closePlans != nil {
 		err = errors.Join(err, c.closePlans())
 	}

@@ -128,6 +128,7 @@ func (s *Server) register(g *grpc.Server) {
 		pdpb.RegisterPDServer(g, s.service)
 		meta_storagepb.RegisterMetaStorageServer(g, s.meta)
 		keyspacepb.RegisterKeyspaceServer(g, keyspaceService{s.service})
+		s.registerAutoInc(g)
 		(&channel.Relay{Router: s.router, IsMember: s.isMember}).Register(g)
 	}
 	s.grpcMu.Lock()

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/server/authz"
 )
 
-// newMux returns the server of multiplexed connections, over which gateways and stores get timestamps.
+// newMux returns the server of multiplexed connections, over which gateways and stores get timestamps and AUTO_INCREMENT values.
 func (s *Server) newMux() *mux.Server {
 	server := mux.NewServer(mux.ServerOptions{})
 	// It blocks only while the oracle saves its bound, and then all later requests would too.
@@ -23,16 +23,13 @@ func (s *Server) newMux() *mux.Server {
 		}
 		return s.service.timestamps(ctx, &req)
 	})
-	if s.o.AutoIDs != nil {
-		server.HandleUnary(pdclient.AutoIDMethod, func(ctx context.Context, decode mux.Decoder) (any, error) {
-			var req wrapperspb.BytesValue
-			if err := decode(&req); err != nil {
-				return nil, err
-			}
-			first, err := s.o.AutoIDs(ctx, req.Value)
-			return wrapperspb.UInt64(first), err
-		})
-	}
+	server.HandleUnary(pdclient.AutoIncrementMethod, func(ctx context.Context, decode mux.Decoder) (any, error) {
+		var req wrapperspb.BytesValue
+		if err := decode(&req); err != nil {
+			return nil, err
+		}
+		return s.serveAutoInc(ctx, &req)
+	})
 	return server
 }
 

@@ -27,6 +27,7 @@ import (
 	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/stopcheck"
+	"github.com/scree-db/scree/storage/autoinc"
 	"github.com/scree-db/scree/storage/engine/encryption"
 )
 
@@ -53,8 +54,8 @@ type Options struct {
 	Dial          channel.DialFunc    // opens the connections that this member relays; nil: TCP
 	// StopCheck serves /can-stop. It may be nil.
 	StopCheck *stopcheck.Process
-	// AutoIDs serves pdclient.AutoIDMethod. It may be nil.
-	AutoIDs func(ctx context.Context, request []byte) (first uint64, err error)
+	// AutoIncrement owns the AUTO_INCREMENT counters while this member leads. If it is nil, no values are served.
+	AutoIncrement *autoinc.Service
 	// PeerNames are the common names of certificates that may speak for other members; none: all may.
 	PeerNames []string
 	Keys      *encryption.Keyring // for what of etcd's data is encrypted; nil: nothing
@@ -70,6 +71,9 @@ type Options struct {
 func (o *Options) setDefaults() {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
+	}
+	if o.AutoIncrement == nil {
+		o.AutoIncrement = new(autoinc.Service)
 	}
 	if o.Now == nil {
 		o.Now = time.Now
@@ -313,7 +317,9 @@ func (s *Server) reign(ctx context.Context, lead *leaderTerm) error {
 	tasks.Go(func() { s.followWorkload(running, lead) })
 	tasks.Go(func() { s.followGCProposals(running, lead) })
 	tasks.Go(func() { s.reconcileMembers(running, lead) })
+	s.beginAutoIncTerm(lead)
 	lost := lead.leadership.keepAlive(ctx)
+	s.endAutoIncTerm(lead)
 	s.service.lead.Store(nil)
 	stop()
 	tasks.Wait()

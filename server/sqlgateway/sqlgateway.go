@@ -29,7 +29,6 @@ type Gateway struct {
 	Config sqlserver.Config
 	// Traffic counts the bytes that the gateway reads from and writes to the stores.
 	Traffic *insight.Traffic
-	cluster *node.Cluster
 	changes *binaryLog // nil if the binary log is disabled
 	serving chan error // receives the result of Serve
 }
@@ -60,7 +59,7 @@ func Start(cluster *node.Cluster, c sqlserver.Config, adjust ...func(*ClientConf
 	if err != nil {
 		return nil, err
 	}
-	g := &Gateway{Traffic: new(insight.Traffic), cluster: cluster, serving: make(chan error, 1)}
+	g := &Gateway{Traffic: new(insight.Traffic), serving: make(chan error, 1)}
 	c.Memory = cmp.Or(c.Memory, cluster.Memory())
 	client := ClientConfig{cluster.Placement(), countingDialer{cluster.Dialer(), g.Traffic, cluster.Demand()}, kvclient.Options{
 		Logger: c.Logger, Zone: cluster.Zone(), LocalStore: cluster.LocalStore(),
@@ -77,7 +76,7 @@ func Start(cluster *node.Cluster, c sqlserver.Config, adjust ...func(*ClientConf
 	c.ClusterID, c.Keyspaces, c.Backups = cluster.PD().ClusterID(), cluster.PD().Keyspaces, cluster.Backups()
 	c.BackupOrigin = backup.Origin{Members: cluster.PD().Members, Random: rand.Uint64}
 	c.DataDir, c.Spill, c.Modules, c.Clock = cluster.Dir(), cluster.Spill(), cluster.Modules(), cluster.Clock()
-	c.Backfill, c.ForwardAutoIDs = backfillStores(cluster, c.Logger), cluster.ForwardAutoIDs
+	c.Backfill, c.AutoIncrement = backfillStores(cluster, c.Logger), cluster.AutoIncrement()
 	if c.LogBin {
 		if g.changes, err = openBinaryLog(c.GatewayID, cluster, g.Client, c.Logger); err != nil {
 			return nil, errors.Join(fmt.Errorf("SQL gateway: %w", err), g.Client.Close(), etcd.Close())
@@ -88,7 +87,6 @@ func Start(cluster *node.Cluster, c sqlserver.Config, adjust ...func(*ClientConf
 		return nil, errors.Join(fmt.Errorf("SQL gateway: %w", err), g.Client.Close(), etcd.Close())
 	}
 	g.Config = c
-	cluster.HandleAutoIDs(g.SQL.Gateway().Catalog.ServeAutoIncs)
 	g.changes.run(g.SQL)
 	go func() { g.serving <- g.SQL.Serve(context.Background()) }()
 	return g, nil
@@ -124,7 +122,6 @@ func (g *Gateway) Ready(ctx context.Context) error {
 // Close waits for open transactions to end and stops the gateway. It calls the functions in between after the SQL server has
 // stopped and before it closes Client, so that they can stop other users of Client.
 func (g *Gateway) Close(between ...func() error) error {
-	g.cluster.HandleAutoIDs(nil)
 	err := errors.Join(g.SQL.Close(), <-g.serving)
 	g.changes.close()
 	for _, end := range between {

@@ -107,8 +107,8 @@ type Config struct {
 	Backups *backuptask.Cluster
 	// Backfill lets the stores build the indexes and table copies of DDL jobs; nil: the gateway does it.
 	Backfill *backfill.Stores
-	// ForwardAutoIDs reaches the gateway that hands out contended AUTO_INCREMENT values; nil: this one reserves its own.
-	ForwardAutoIDs autoid.Forwarder
+	// AutoIncrement reaches the owner of the AUTO_INCREMENT counters; nil: this gateway is the only one.
+	AutoIncrement autoid.Owner
 	// S3 restricts the endpoints of the s3:// URLs in statements.
 	S3 objectstore.Policy
 	// Socket is a listener at a Unix socket, for clients that take localhost for one; nil: there is none. The server closes it.

@@ -159,7 +159,7 @@ func (s *Server) openCatalog() (err error) {
 		Copier: ddl.NewCopier, CheckRows: ddl.CheckForeignKeys, CheckPartition: ddl.CheckPartition,
 		TypeExpr: bind.ExprType, Stopping: s.interrupted, Now: s.gw.Clock.Now,
 		RootPassword: s.cfg.RootPassword, Features: s.gw.Client.Features(), Bootstrapped: bootstrapped,
-		Spread: s.spreadsTables, Compatibility: s.cfg.Compatibility, ForwardAutoIDs: s.cfg.ForwardAutoIDs,
+		Spread: s.spreadsTables, Compatibility: s.cfg.Compatibility, AutoIncrement: s.cfg.AutoIncrement,
 		CheckViews: s.gw.Views.CheckAlteration, Notify: s.gw.Peers.NotifySchemaChange, HistogramBytes: s.cfg.Memory.Limit() / 4,
 		RecoveryEpoch: func(ctx context.Context) (recoveryepoch.Epoch, error) {
 			return coordination.RecoveryEpoch(ctx, s.cfg.Etcd)
@@ -250,8 +250,8 @@ func (s *Server) Close() error {
 	s.lease.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), saveWait)
 	defer cancel()
-	if err := s.gw.Catalog.Close(ctx); err != nil { // as when all nodes of a cluster stop at once
-		s.cfg.Logger.Warn("cannot save row counts or return unused AUTO_INCREMENT values", "err", err)
+	if err := s.gw.Catalog.FlushStats(ctx); err != nil { // as when all nodes of a cluster stop at once
+		s.cfg.Logger.Warn("cannot save row counts", "err", err)
 	}
 	return errors.Join(err, s.gw.Insight.Close(), s.cfg.Audit.Close())
 }

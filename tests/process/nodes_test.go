@@ -126,6 +126,9 @@ func TestNodes(t *testing.T) {
 		awaitReady(i)
 		insertAt(i)
 	}
+	var last int
+	require.NoError(t, nodes[0].open(t).QueryRow("SELECT MAX(id) FROM t").Scan(&last))
+	require.Equal(t, rows, last, "planned stops skip no AUTO_INCREMENT values")
 	nodes[0].kill(t)
 	insertAt(1)
 

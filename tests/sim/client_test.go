@@ -33,6 +33,9 @@ type client struct {
 	home  uint64 // the store in its process, or 0
 	lossy bool
 	dead  bool
+	// paused holds back its messages. It is set by the message that counts pauseIn down to 0.
+	paused  bool
+	pauseIn int
 	// scanned is the context of the last row scan request, which lists the locks whose outcome the client knows.
 	scanned *kvrpcpb.Context
 }
@@ -69,7 +72,11 @@ func (*client) Features() *feature.Gate { return nil }
 
 // travel is the way of a message.
 func (cl *client) travel(ctx context.Context, what string) error {
-	cl.tasks.Await(raftsim.WithName(ctx, cl.name+" "+what), always)
+	if cl.pauseIn > 0 {
+		cl.pauseIn--
+		cl.paused = cl.pauseIn == 0
+	}
+	cl.tasks.Await(raftsim.WithName(ctx, cl.name+" "+what), func() bool { return !cl.paused || cl.dead })
 	if cl.dead {
 		return errDead
 	}

@@ -36,7 +36,8 @@ var (
 	seeds = flag.Uint64("seeds", 16, "how many seeds")
 	same  = flag.Uint64("same", 1, "how many seeds of each simulation are run twice")
 
-	columnSeeds = flag.Uint64("column-seeds", 4, "how many seeds of TestColumns")
+	columnSeeds  = flag.Uint64("column-seeds", 4, "how many seeds of TestColumns")
+	autoIncSeeds = flag.Uint64("autoinc-seeds", 8, "how many seeds of TestAutoIncrement")
 )
 
 // TestSeeds runs seeds of chaos: what transactions have seen is possible under snapshot isolation, no money is lost, and in
@@ -67,12 +68,13 @@ func TestSameSeedSameRun(t *testing.T) {
 	}
 	for name, run := range map[string]func(*raftsim.World) error{
 		"transactions": run, "stores": runStores, "directories": runDirectories, "recovery": runRecovery, "log": runLog,
-		"prepared":     func(w *raftsim.World) error { return runPrepared(w, "") },
-		"nodes":        func(w *raftsim.World) error { return runNodes(w, "") },
-		"multi-region": func(w *raftsim.World) error { return runMultiRegion(w, "") },
-		"serializable": func(w *raftsim.World) error { return runSets(w, true) },
-		"range locks":  func(w *raftsim.World) error { return runRangeLocks(w, "") },
-		"columns":      func(w *raftsim.World) error { return runColumns(t, w) },
+		"auto increment": runAutoIncrement,
+		"prepared":       func(w *raftsim.World) error { return runPrepared(w, "") },
+		"nodes":          func(w *raftsim.World) error { return runNodes(w, "") },
+		"multi-region":   func(w *raftsim.World) error { return runMultiRegion(w, "") },
+		"serializable":   func(w *raftsim.World) error { return runSets(w, true) },
+		"range locks":    func(w *raftsim.World) error { return runRangeLocks(w, "") },
+		"columns":        func(w *raftsim.World) error { return runColumns(t, w) },
 	} {
 		for n := range *same {
 			n += 1_000_001 // seeds that the other tests do not have

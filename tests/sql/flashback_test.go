@@ -293,3 +293,17 @@ func TestStaleReadInTheFutureIsRefused(t *testing.T) {
 	_, err := future.Get(t.Context(), []byte("key"))
 	require.ErrorContains(t, err, "ahead of the placement driver's")
 }
+
+// Rows that a flashback returns are below the next AUTO_INCREMENT value, although ALTER TABLE has lowered the counter since.
+func TestFlashbackUndoesCounterReset(t *testing.T) {
+	parallel(t)
+	c := testcluster.Start(t, testcluster.Options{})
+	c.Exec("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO t VALUES (), (), (), (), (), ()")
+	then := now(t, c)
+	c.Exec("DELETE FROM t; ALTER TABLE t AUTO_INCREMENT = 1; INSERT INTO t VALUES (), (), ()")
+	c.Exec(fmt.Sprint("FLASHBACK CLUSTER TO TSO ", then))
+	c.Exec("REPLACE INTO t VALUES (), ()")
+	var rows int
+	require.NoError(t, c.DB.QueryRow("SELECT COUNT(*) FROM t").Scan(&rows))
+	require.Equal(t, 8, rows)
+}

@@ -2,16 +2,18 @@ package autoid
 
 import (
 	"context"
-	"encoding/binary"
+	"fmt"
 	"maps"
-	"math/rand/v2"
 	"testing"
 
-	"github.com/pingcap/tipb/go-tipb"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/status"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/storage/autoinc"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // counters is an in-memory store for transactions that run one at a time.
@@ -19,10 +21,6 @@ type counters map[string][]byte
 
 func (c counters) begin(context.Context) (Txn, error) {
 	return &memTxn{store: c, writes: make(counters)}, nil
-}
-
-func (c counters) autoInc(table int64) uint64 {
-	return binary.BigEndian.Uint64(c[string(counterKey(AutoIncPrefix, table))])
 }
 
 type memTxn struct {
@@ -35,25 +33,9 @@ func (t *memTxn) Set(key, val []byte) error                         { t.writes[s
 func (t *memTxn) Commit(context.Context) error                      { maps.Copy(t.store, t.writes); return nil }
 func (t *memTxn) Rollback()                                         {}
 
-func TestReleaseUnusedRewindsOnlyTheLatestRange(t *testing.T) {
-	store, table := make(counters), &schema.Table{ID: 100}
-	first, second := New(store.begin), New(store.begin)
-	v, err := first.NextAutoInc(t.Context(), table, 1)
-	require.NoError(t, err)
-	require.EqualValues(t, 1, v)
-	v, err = second.NextAutoInc(t.Context(), table, 1)
-	require.NoError(t, err)
-	require.EqualValues(t, 2+BatchSize, v)
-
-	require.NoError(t, first.ReleaseUnused(t.Context()))
-	require.Equal(t, v+1+BatchSize, store.autoInc(table.ID))
-	require.NoError(t, second.ReleaseUnused(t.Context()))
-	require.Equal(t, v+1, store.autoInc(table.ID))
-}
-
 // A statement that waits for another statement's reservation stops waiting when its context is cancelled.
 func TestWaitForRangeEndsWithContext(t *testing.T) {
-	a, table := New(make(counters).begin), &schema.Table{ID: 100}
+	a, table := New(make(counters).begin, nil, nil), &schema.Table{ID: 100}
 	require.True(t, a.get(RowIDPrefix, table.ID).use.TryAcquire(1))
 	require.True(t, a.get(AutoIncPrefix, table.ID).use.TryAcquire(1))
 	for name, wait := range map[string]func(context.Context) error{
@@ -68,38 +50,38 @@ func TestWaitForRangeEndsWithContext(t *testing.T) {
 	}
 }
 
-// Ordered values exceed all earlier ones, generated or explicit, at whichever gateway. Few are lost, and none if there is only one.
-func TestOrderedValuesIncreaseAcrossGateways(t *testing.T) {
-	id := &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagAutoIncr}
-	table := &schema.Table{ID: 100, Columns: []*schema.Column{{Type: id}}}
-	for _, count := range []int{1, 3} {
-		store, random := make(counters), rand.New(rand.NewPCG(1, 2))
-		var gateways []*Allocator
-		for range count {
-			a := New(store.begin)
-			a.Ordered = func() bool { return true }
-			gateways = append(gateways, a)
-		}
-		var greatest, used uint64
-		a := gateways[0]
-		for range 5000 {
-			if random.IntN(8) == 0 {
-				a = gateways[random.IntN(count)]
-			}
-			n := 1 + random.Uint64N(3)
-			if used += n; random.IntN(5) == 0 {
-				greatest += n
-				require.NoError(t, a.BumpAutoInc(t.Context(), table, greatest))
-				continue
-			}
-			next, err := a.PeekAutoInc(t.Context(), table)
-			require.NoError(t, err)
-			first, err := a.NextAutoInc(t.Context(), table, n)
-			require.NoError(t, err)
-			require.Greater(t, first, greatest)
-			require.Equal(t, max(next, 1), first)
-			greatest = first + n - 1
-		}
-		require.LessOrEqual(t, greatest, min(uint64(count), 2)*used)
+// recordingOwner serves one counter, and counts its requests.
+type recordingOwner struct {
+	Owner          // Peek is not implemented
+	next, requests uint64
+	err            error
+}
+
+func (o *recordingOwner) Do(_ context.Context, r autoinc.Request) (uint64, error) {
+	first := max(o.next, r.Least)
+	o.next, o.requests = first+r.Count, o.requests+1
+	return first, o.err
+}
+
+// A given value below one that the gateway has seen needs no request, until the schema changes.
+func TestOldGivenValuesNeedNoRequest(t *testing.T) {
+	owner, table, version := &recordingOwner{next: 50}, &schema.Table{ID: 100}, int64(1)
+	a := New(make(counters).begin, owner, func() int64 { return version })
+	for _, step := range []struct{ version, given, requests uint64 }{{1, 7, 1}, {1, 49, 1}, {1, 50, 2}, {1, 50, 2}, {2, 7, 3}} {
+		version = int64(step.version)
+		require.NoError(t, a.BumpAutoInc(t.Context(), table, step.given))
+		require.Equal(t, step.requests, owner.requests, step)
+	}
+}
+
+func TestErrorsOfOwnerHaveMySQLCodes(t *testing.T) {
+	for code, err := range map[uint16]error{
+		mysql.ErrAutoincReadFailed:   status.Error(autoinc.Exhausted, "used up"),
+		mysql.ErrDiskFull:            &kvclient.DiskFullError{},
+		sqlerr.CodePDTimeout:         status.Error(autoinc.Unreachable, "not leader"),
+		sqlerr.CodeRegionUnavailable: &kvclient.UndeterminedError{Cause: context.DeadlineExceeded},
+	} {
+		_, err := New(nil, &recordingOwner{err: err}, func() int64 { return 1 }).NextAutoInc(t.Context(), &schema.Table{ID: 100}, 1)
+		require.ErrorContains(t, err, fmt.Sprint("ERROR ", code))
 	}
 }

@@ -1,10 +1,11 @@
-// Package autoid allocates AUTO_INCREMENT values and hidden row ids.
+// Package autoid is a gateway's source of AUTO_INCREMENT values, AUTO_RANDOM numbers and hidden row IDs.
 //
-// Each table has two counters in the meta key space. A counter holds the first value that no gateway has reserved. An Allocator
-// reserves a range by advancing the counter in a transaction, and then serves values from memory until the range is used up.
-// Values are therefore unique in the cluster, but increase only within one gateway, and a crash leaves a gap. With
-// Allocator.Ordered, AUTO_INCREMENT values increase in the whole cluster (ordered.go).
+// Each table has two counters in the meta key space: one for its AUTO_INCREMENT or AUTO_RANDOM column, and one for row IDs. No
+// value at or above a counter has been used.
 //
-// When ALTER TABLE resets an AUTO_INCREMENT counter, it increments schema.Table.AutoIncEra. An Allocator discards a range of
-// another era.
+// A gateway holds no AUTO_INCREMENT values. It asks their owner, package autoinc, for those of each statement (owned.go).
+//
+// The other values need only be unique. A gateway reserves a range of them by advancing the counter in a transaction, and serves it
+// from memory (ranges.go). It never returns a range. The AUTO_INCREMENT values of a temporary table, which has a single user, come
+// from a range too.
 package autoid

@@ -2,11 +2,9 @@ package autoid
 
 import (
 	"context"
-	"encoding/binary"
-	"fmt"
-	"math"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/storage/autoinc"
 )
 
 const (
@@ -26,23 +24,27 @@ func SkipLost(ctx context.Context, txn Txn, t *schema.Table, greatest, recoverie
 	if t.AutoColumn() == nil {
 		return nil
 	}
-	least := max(min(greatest, math.MaxInt64)+1, t.AutoIncStart)
+	least := max(min(greatest, autoinc.Limit)+1, t.AutoIncStart)
 	return advance(ctx, txn, counterKey(AutoIncPrefix, t.ID), least, recoveries*autoIncGap*spareIDs(AutoIncPrefix, t))
 }
 
 // advance raises a counter to least, and then adds gap.
 func advance(ctx context.Context, txn Txn, key []byte, least, gap uint64) error {
-	old, err := txn.Get(ctx, key)
+	stored, err := readCounter(ctx, txn, key)
 	if err != nil {
 		return err
 	}
-	if old != nil {
-		if len(old) != 8 {
-			return fmt.Errorf("meta key %q: %d bytes", key, len(old))
-		}
-		least = max(least, binary.BigEndian.Uint64(old))
+	return txn.Set(key, autoinc.EncodeCounter(min(max(least, stored), autoinc.Limit-gap)+gap))
+}
+
+// UndoReset prepares the return of a table's rows to the snapshot of past, if its AUTO_INCREMENT counter has been reset since. It
+// raises the counter to the one of that time, and by at least 1, so that the owner drops its spare values.
+func UndoReset(ctx context.Context, txn, past Txn, table int64) error {
+	then, err := readCounter(ctx, past, autoinc.Key(table))
+	if err != nil {
+		return err
 	}
-	return txn.Set(key, binary.BigEndian.AppendUint64(nil, min(least, math.MaxInt64-gap)+gap))
+	return advance(ctx, txn, autoinc.Key(table), max(then, 1)-1, 1)
 }
 
 // Reset discards all reserved ranges. It does not change the stored counters.

@@ -60,8 +60,8 @@ type Options struct {
 	RecoveryEpoch EpochSource
 	// RootPassword is that of the user root as long as no account was changed; empty is none.
 	RootPassword string
-	// ForwardAutoIDs reaches ServeAutoIncs of another gateway. It may be nil.
-	ForwardAutoIDs autoid.Forwarder
+	// AutoIncrement reaches the owner of the AUTO_INCREMENT counters; nil: no other catalog uses them.
+	AutoIncrement autoid.Owner
 }
 
 // Catalog is the schema of a cluster as one gateway sees it. Safe for concurrent use.
@@ -90,11 +90,10 @@ type Catalog struct {
 
 func newCatalog(store Store, opts Options) *Catalog {
 	c := &Catalog{store: store, opts: opts, log: opts.Logger}
-	c.ids = autoid.New(func(ctx context.Context) (autoid.Txn, error) { return store.Begin(ctx) })
+	c.ids = autoid.New(func(ctx context.Context) (autoid.Txn, error) { return store.Begin(ctx) }, opts.AutoIncrement,
+		func() int64 { return c.Current().Version })
 	c.accountCache = &accountCache{store: store, rootPassword: opts.RootPassword}
 	c.schemaCache = newSchemaCache(store, opts.Virtual, c.accountCache)
-	c.ids.Ordered = func() bool { return c.Current().Compatibility.Mode.OrdersAutoIncrement() }
-	c.ids.Forward = opts.ForwardAutoIDs
 	c.leaseManager = newLeaseManager(store, c.log, opts.ID, c.schemaCache, c.loseReservations)
 	c.liveness = opts.Lease
 	c.repair, c.onRepair = rollbackRepair{store, c.log, opts.RecoveryEpoch}, c.ids.Reset
@@ -173,11 +172,6 @@ func (c *Catalog) Run(ctx context.Context) {
 		}
 		c.buildDeferredIndexes(ctx, &background)
 	})
-}
-
-// Close saves what this gateway alone knows. No statement may run any more.
-func (c *Catalog) Close(ctx context.Context) error {
-	return errors.Join(c.FlushStats(ctx), c.ids.ReleaseUnused(ctx))
 }
 
 func (c *Catalog) bootstrap(ctx context.Context) error {

@@ -297,18 +297,18 @@ func TestIDs(t *testing.T) {
 	require.Error(t, err)
 }
 
-// Small columns do not run out of values because gateways come, go and work side by side. An orderly stop loses none.
+// Small columns do not run out of values because gateways come, go and work side by side.
 func TestIDsOfSmallColumns(t *testing.T) {
 	ctx, f := context.Background(), newFixture(t)
 	var tables []*schema.Table
-	for _, kind := range []string{"tinyint", "smallint", "int"} {
+	for _, kind := range []string{"tinyint", "smallint"} {
 		f.run(t, "create table "+kind+"s (a "+kind+" primary key auto_increment)")
 		table, err := f.Current().Table("test", kind+"s")
 		require.NoError(t, err)
 		tables = append(tables, table)
 	}
-	tiny, small, large := tables[0], tables[1], tables[2]
-	for i := range uint64(60) {
+	tiny, small := tables[0], tables[1]
+	for range 60 {
 		for _, f := range []*Catalog{f.Catalog, openAgain(t, f)} {
 			v, err := f.NextAutoInc(ctx, tiny, 1)
 			require.NoError(t, err)
@@ -317,11 +317,6 @@ func TestIDsOfSmallColumns(t *testing.T) {
 			require.NoError(t, err)
 			require.Less(t, v, uint64(2000))
 		}
-		next := openAgain(t, f)
-		v, err := next.NextAutoInc(ctx, large, 1)
-		require.NoError(t, err)
-		require.Equal(t, i+1, v)
-		require.NoError(t, next.Close(ctx))
 	}
 }
 

@@ -13,17 +13,12 @@ func (c *Catalog) NextAutoInc(ctx context.Context, t *schema.Table, n uint64) (u
 	return c.of(t.ID).ids.NextAutoInc(ctx, t, n)
 }
 
-// ServeAutoIncs is NextAutoInc for the request of another gateway. It must not run beside Close.
-func (c *Catalog) ServeAutoIncs(ctx context.Context, request []byte) (uint64, error) {
-	return c.ids.ServeForwarded(ctx, request, c.Current().ByID)
-}
-
 // NextRowID allocates n consecutive hidden row ids of t and returns the first.
 func (c *Catalog) NextRowID(ctx context.Context, t *schema.Table, n uint64) (int64, error) {
 	return c.of(t.ID).ids.NextRowID(ctx, t, n)
 }
 
-// BumpAutoInc makes all AUTO_INCREMENT values that this gateway allocates for t from now on greater than v.
+// BumpAutoInc makes all AUTO_INCREMENT values that are generated for t from now on greater than v.
 func (c *Catalog) BumpAutoInc(ctx context.Context, t *schema.Table, v uint64) error {
 	return c.of(t.ID).ids.BumpAutoInc(ctx, t, v)
 }

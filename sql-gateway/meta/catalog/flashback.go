@@ -12,6 +12,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
+	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -55,6 +56,9 @@ func (c *Catalog) Flashback(ctx context.Context, ts uint64, then *schema.Snapsho
 	if err != nil {
 		return nil, err
 	}
+	if err := c.undoCounterResets(ctx, ts, then); err != nil {
+		return nil, fmt.Errorf("flashback to %d: restore the AUTO_INCREMENT counters: %w", ts, err)
+	}
 	if err := PutBack(ctx, c.store, ts); err != nil {
 		return nil, fmt.Errorf("flashback to %d: %w", ts, err)
 	}
@@ -65,6 +69,39 @@ func (c *Catalog) Flashback(ctx context.Context, ts uint64, then *schema.Snapsho
 		c.log.Warn("flashback finished, but not all gateways have confirmed the new schema", "err", err)
 	}
 	return warnings, nil
+}
+
+// undoCounterResets raises the AUTO_INCREMENT counters that ALTER TABLE has reset since ts, because they may be below the rows that
+// return. then is the schema at ts.
+func (c *Catalog) undoCounterResets(ctx context.Context, ts uint64, then *schema.Snapshot) error {
+	var reset []int64
+	for _, id := range then.TableIDs() {
+		old := then.ByID(id)
+		if old.View != nil || old.AutoColumn() == nil {
+			continue
+		}
+		t, err := c.withRows(ctx, id)
+		if err != nil {
+			return err
+		}
+		if t != nil && (t.AutoIncEra != old.AutoIncEra || t.AutoIncStart != old.AutoIncStart) {
+			reset = append(reset, id)
+		}
+	}
+	past := c.store.BeginAt(ts)
+	defer past.Rollback()
+	for attempt := 1; len(reset) > 0; attempt++ {
+		err := inTxn(ctx, c.store, func(txn Txn) (err error) {
+			for i := 0; i < len(reset) && err == nil; i++ {
+				err = autoid.UndoReset(ctx, txn, past, reset[i])
+			}
+			return err
+		})
+		if !kvutil.IsRace(err) || attempt == raiseAttempts {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkNoJobAt fails if a DDL job was changing a table of then. A flashback would leave that table waiting for the job forever.

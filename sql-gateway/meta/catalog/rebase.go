@@ -55,7 +55,7 @@ func hasZeroKey(ctx context.Context, store Store, old, fresh *schema.Table, sett
 }
 
 // rebaseAutoInc restarts the counter of t after the largest value in the table, or at AutoIncStart if that is larger. It increments
-// AutoIncEra, so gateways discard the ranges that they have reserved.
+// AutoIncEra, so gateways discard their ranges of AUTO_RANDOM numbers.
 func rebaseAutoInc(ctx context.Context, store Store, t *schema.Table) error {
 	greatest, err := maxAutoValue(ctx, store, t)
 	if err == nil {

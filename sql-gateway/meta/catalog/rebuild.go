@@ -294,8 +294,8 @@ func (jr *jobRunner) finishJob(ctx context.Context, held *exclusive, job *Job) e
 		return err
 	}
 	if fresh.AutoColumn() != nil && (job.Renumber || job.Rewrites()) {
-		if !job.Renumber {
-			next, err := jr.ids.NextAfterRebuild(ctx, job.OldID, fresh)
+		if old := jr.schemas.Current().ByID(job.OldID); old != nil && !job.Renumber { // the values of deleted rows stay used
+			next, err := jr.ids.PeekAutoInc(ctx, old)
 			if err != nil {
 				return err
 			}

@@ -48,7 +48,7 @@ func (c *Catalog) NewTemporary(inUse, holdsPrimaries func() bool) *Catalog {
 	store := &temporaryStore{
 		Store: c.store, registry: c.temporary, inUse: inUse, holdsPrimaries: holdsPrimaries, data: make(map[string][]byte),
 	}
-	opts.RecoveryEpoch = nil // its records are in memory
+	opts.RecoveryEpoch, opts.AutoIncrement = nil, nil // its records are in memory
 	store.own = newCatalog(store, opts)
 	store.own.resetSchema()
 	return store.own

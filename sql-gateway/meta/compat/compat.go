@@ -113,6 +113,3 @@ func (m Mode) LocksRanges() bool { return m == MySQL }
 
 // LoadsAtomically reports whether LOAD DATA outside a transaction commits once, instead of in batches.
 func (m Mode) LoadsAtomically() bool { return m == MySQL }
-
-// OrdersAutoIncrement reports whether AUTO_INCREMENT values increase across gateways.
-func (m Mode) OrdersAutoIncrement() bool { return m == MySQL }
