@@ -30,7 +30,7 @@ func (e *execution) begin() error {
 		if err := txn.CheckWrite(); err != nil {
 			return err
 		}
-		if e.reads.Mode = transaction.Optimistic; e.attempt > 1 { // autocommit DML that has met a conflict
+		if e.reads.Mode = transaction.Optimistic; e.attempt > 1 || e.m.locksFirst { // autocommit DML that has met a conflict, or must not
 			e.reads.Mode = transaction.Pessimistic
 		}
 		return e.open()

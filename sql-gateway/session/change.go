@@ -112,7 +112,7 @@ func newChange(e *execution) *change {
 	e.initPlanContext(&c.contextRoom)
 	env := &c.envRoom
 	c.env, *env = env, dml.Env{
-		Plan: &c.contextRoom, Runtime: &e.reads, Txn: e.txn.Txn, IDs: e.s.gw.Catalog, Strict: e.s.parser.mode.HasStrictMode(),
+		Plan: &c.contextRoom, Runtime: &e.reads, Txn: e.txn.Txn, IDs: attemptIDs{e}, Strict: e.s.parser.mode.HasStrictMode(),
 		CheckNow: !alone && !e.txn.Pessimistic, ForeignKeyChecks: e.s.vars.At(sysvar.ForeignKeyChecks).On, Usage: tables{e},
 		Related: tables{e}, Arena: &e.txn.Arena, SnapshotOf: transaction.SnapshotOf,
 	}

@@ -98,7 +98,7 @@ func TestAdoptCompatibility(t *testing.T) {
 	}
 }
 
-// With the mode, an insert gets a greater id than those that have returned before it, also at other gateways and under contention.
+// An insert gets a greater id than those that have returned before it, also at other gateways and under contention.
 func TestAutoIncrementIncreasesAcrossGateways(t *testing.T) {
 	parallel(t)
 	root := mustLogin(t, serverOf(t), "root", "", "test")

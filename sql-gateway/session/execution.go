@@ -94,6 +94,8 @@ type execution struct {
 	// returning holds the rows of a RETURNING clause until the statement has succeeded. It is nil for other statements.
 	returning *dml.Returning
 	restart   restartPoint
+	// autoIncRunsUsed counts those of m.autoIncRuns that this attempt has used.
+	autoIncRunsUsed int
 	// firstSideEffect marks the start of the attempt.
 	firstSideEffect sideEffectMark
 	// savedUserVars holds the session's user variables from before the statement's first assignment, or nil.

@@ -41,6 +41,11 @@ type measurement struct {
 	watchPlan func(*exec.Query) error
 	// underestimate, if not nil, stopped an earlier attempt for a better plan.
 	underestimate *logical.UnderestimateError
+	// autoIncRuns are the values that the attempts have got, if a later one may use them again. autoIncRoom saves an allocation.
+	autoIncRuns []autoIncRun
+	autoIncRoom [1]autoIncRun
+	// locksFirst is set once an attempt has ended with errLockFirst.
+	locksFirst bool
 	// rows counts the rows returned, and affected the rows changed.
 	rows, affected uint64
 	// admission is stored here to save an allocation; see Session.admission.

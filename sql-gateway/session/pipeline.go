@@ -3,6 +3,7 @@ package session
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -119,7 +120,7 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 		switch {
 		case again:
 			attempt++ // only conflicts count
-		case e.reoptimizes(err):
+		case errors.Is(err, errLockFirst), e.reoptimizes(err):
 			again = true
 		case first && s.blocksRename != nil:
 			again, err = e.yieldToRename(err)
@@ -168,6 +169,10 @@ func (e *execution) runSteps() (*result, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if p != nil && e.mustLockFirst(p) {
+		e.m.locksFirst = true
+		return nil, errLockFirst
 	}
 	e.definitions.running = true
 	res, err := e.run(p)

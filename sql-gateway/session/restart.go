@@ -41,6 +41,7 @@ func (e *execution) Restart(keepUserLocks bool) error {
 		e.beforeNested = transaction.Mark{}
 		e.undoAssignments()
 	}
+	e.autoIncRunsUsed = 0
 	list := p.warnings.List
 	e.warnings.List, e.warnings.Count, e.lastInsertID = list[:len(list):len(list)], p.warnings.Count, p.lastInsertID
 	if keepUserLocks {

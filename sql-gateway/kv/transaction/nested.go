@@ -12,6 +12,9 @@ type Mark struct {
 	rows map[int64]int64 // copy of Transaction.rows
 }
 
+// IsZero reports whether m is the zero Mark, which marks no state.
+func (m Mark) IsZero() bool { return m.txn == nil }
+
 // Mark returns the present state.
 func (t *Transaction) Mark() Mark { return Mark{t, t.Savepoint(), maps.Clone(t.rows)} }
 
