@@ -56,6 +56,9 @@ func (c *coalescer) add(b executor.Batch) (ok bool) {
 		c.cols = append(c.cols, column.NewBuilder(ft, 0))
 	}
 	for i, a := range b.Cols {
+		if c.batches == 0 {
+			c.cols[i].Reset()
+		}
 		c.cols[i].AppendRows(a, b.Sel)
 	}
 	c.rows += b.Len()
@@ -89,7 +92,6 @@ func (c *coalescer) flush() executor.Batch {
 	out := executor.Batch{Rows: c.rows, Cols: make([]arrow.Array, len(c.cols))}
 	for i, b := range c.cols {
 		out.Cols[i] = b.Array()
-		b.Reset()
 	}
 	c.rows, c.batches, c.target = 0, 0, min(2*c.target, coalesceBatchesMax)
 	return out

@@ -147,7 +147,10 @@ func (s *columnScan) planRanges(ctx context.Context, keys []columnar.ColumnKey) 
 	run, store := s.run, s.run.e.opts.Columnar.Store
 	read := replicas.Read{Context: run.req.Context, Snap: run.view.snap, TS: run.view.opts.TS, Columns: keys}
 	if run.req.Tp != dag.RequestAnalyze { // which has had prepareAnalysis
-		read.Unlimited, read.Lowered = rowLimit(run.root) == math.MaxUint64, !s.x.Enabled(optimization.SizeThresholds)
+		read.Unlimited = rowLimit(run.root) == math.MaxUint64
+		if !s.x.Enabled(optimization.SizeThresholds) {
+			read.SmallBlockRows = min(2*s.x.BatchRows(), column.BatchSize)
+		}
 	}
 	for i, kr := range s.reader.ranges {
 		scan := &columnar.Scan{

@@ -4,8 +4,6 @@ import (
 	"context"
 	"io"
 	"sync"
-
-	"github.com/scree-db/scree/codec/column"
 )
 
 // partitionedOutput finalizes the tables of a partitionedAgg in parallel, because finalizing millions of groups takes as long as
@@ -19,6 +17,8 @@ type partitionedOutput struct {
 	quit   chan struct{}
 	done   sync.WaitGroup
 
+	batchRows int
+
 	part, from int // partition and first group of the next batch
 }
 
@@ -31,7 +31,7 @@ type batchResult struct {
 const outputAhead = 2
 
 func newPartitionedOutput(tables []*groupTable, workers int) *partitionedOutput {
-	o := &partitionedOutput{tables: tables, quit: make(chan struct{})}
+	o := &partitionedOutput{tables: tables, quit: make(chan struct{}), batchRows: batchRows(tables[0].plan.env.Expr)}
 	for range min(workers, len(tables)) {
 		o.queues = append(o.queues, make(chan batchResult, outputAhead))
 	}
@@ -43,7 +43,7 @@ func newPartitionedOutput(tables []*groupTable, workers int) *partitionedOutput 
 
 // produce sends the batches of the partitions that belong to worker number first.
 func (o *partitionedOutput) produce(queue chan<- batchResult, first int) {
-	for from := 0; ; from += column.BatchSize {
+	for from := 0; ; from += o.batchRows {
 		more := false
 		for part := first; part < len(o.tables); part += len(o.queues) {
 			t := o.tables[part]
@@ -53,7 +53,7 @@ func (o *partitionedOutput) produce(queue chan<- batchResult, first int) {
 			more = true
 			var b batchResult
 			b.err = Guarded(func() (err error) {
-				b.Batch, err = t.output(from, min(from+column.BatchSize, t.count), false)
+				b.Batch, err = t.output(from, min(from+o.batchRows, t.count), false)
 				return err
 			})
 			select {
@@ -76,7 +76,7 @@ func (o *partitionedOutput) next(ctx context.Context) (Batch, error) {
 	for left := len(o.tables); left > 0; left-- {
 		part, from := o.part, o.from
 		if o.part++; o.part == len(o.tables) {
-			o.part, o.from = 0, from+column.BatchSize
+			o.part, o.from = 0, from+o.batchRows
 		}
 		if from >= o.tables[part].count {
 			continue

@@ -154,10 +154,7 @@ type broadcastSource struct {
 
 // broadcastOf is what a join's build side comes from, if it is a Broadcast.
 func broadcastOf(in Operator) *Broadcast {
-	if o, ok := in.(*observed); ok {
-		in = o.Operator
-	}
-	if s, ok := in.(*broadcastSource); ok {
+	if s, ok := undecorated(in).(*broadcastSource); ok {
 		return s.of
 	}
 	return nil

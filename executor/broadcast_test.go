@@ -141,7 +141,7 @@ func TestPrefilterDropsNullKeys(t *testing.T) {
 	require.NoError(t, err)
 	got, err := drain(t, op)
 	require.NoError(t, err)
-	require.NotNil(t, op.(*hashJoin).probe.few.members)
+	require.NotNil(t, undecorated(op).(*hashJoin).probe.few.members)
 	require.Equal(t, s.nestedLoops(left, right), got)
 	require.NoError(t, op.Close())
 }

@@ -33,7 +33,7 @@ func GroupsBelow(e *tipb.Executor) *tipb.Executor {
 
 // havingFilter is the operator of an OfWholeGroups selection.
 type havingFilter struct {
-	Operator // the aggregation, possibly wrapped in observed
+	Operator // the aggregation, possibly in a decorator
 	groups   *aggregation
 	filter   *expr.Filter
 	sel      []int32
@@ -44,11 +44,7 @@ func newHavingFilter(d *tipb.Selection, in Operator, env *Env) (*havingFilter, e
 	if len(d.RpnConditions) == 0 {
 		return nil, nil
 	}
-	below := in
-	if o, ok := below.(*observed); ok {
-		below = o.Operator
-	}
-	groups, ok := below.(*aggregation)
+	groups, ok := undecorated(in).(*aggregation)
 	if !ok || groups.plan.groupBy == 0 {
 		return nil, &UnsupportedError{What: "selection of groups without an aggregation"}
 	}
@@ -96,11 +92,9 @@ func (s *havingFilter) Next(ctx context.Context) (Batch, error) {
 
 // coversKeyRanges reports whether each batch of op comes from one contiguous key range of a scan.
 func coversKeyRanges(op Operator) bool {
-	switch op := op.(type) {
+	switch op := undecorated(op).(type) {
 	case Scan:
 		return true
-	case *observed:
-		return coversKeyRanges(op.Operator)
 	case *selection:
 		return coversKeyRanges(op.Operator)
 	case *projection:
@@ -114,9 +108,7 @@ func coversKeyRanges(op Operator) bool {
 // returnsUnmatchedLater reports whether op, for which coversKeyRanges holds, has an outer join. Such a join returns the matched and
 // the unmatched rows of a key range in separate batches.
 func returnsUnmatchedLater(op Operator) bool {
-	switch op := op.(type) {
-	case *observed:
-		return returnsUnmatchedLater(op.Operator)
+	switch op := undecorated(op).(type) {
 	case *selection:
 		return returnsUnmatchedLater(op.Operator)
 	case *projection:

@@ -12,7 +12,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 )
 
@@ -335,7 +334,7 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 // step makes some output, or none, of the batch at hand: first of its pairs, then of what is known of its rows.
 func (j *hashJoin) step() (Batch, error) {
 	if j.needsPairs() {
-		more := j.probe.fill(j.build, expr.Threshold(j.env.Expr, column.BatchSize, 4*loweredBatchRows))
+		more := j.probe.fill(j.build, min(4*batchRows(j.env.Expr), column.BatchSize))
 		if j.probed += len(j.probe.pairs.probe); len(j.probe.pairs.probe) > 0 {
 			return j.usePairs()
 		}

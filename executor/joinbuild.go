@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
 )
@@ -47,6 +48,8 @@ type joinTable struct {
 	sets    []*KeySet
 	// shortcut tells which rows of a key a row may be a pair with; nil: all.
 	shortcut *rangeIndex
+
+	generation column.Generation // of cols
 }
 
 // forAnother is the table for a join in another goroutine.
@@ -106,7 +109,7 @@ func (b *buildSide) finish(ctx context.Context) error {
 	if b.split.active() {
 		return b.split.finishBuild()
 	}
-	b.cols, b.size = b.rows.columns(), b.rows.rows
+	b.cols, b.size, b.generation = b.rows.columns(), b.rows.rows, column.NewGeneration()
 	keys, err := b.converted(b.rows.values())
 	if err != nil {
 		return err

@@ -59,13 +59,23 @@ func zerosOf(k column.Kind, n int) arrow.Array {
 	return zeros.Array()
 }
 
-// gather appends to out rows of cols, which are the output's next columns. Lasting columns are those of the build side.
-func (o *joinOutput) gather(out, cols []arrow.Array, rows []int32, lasting bool) []arrow.Array {
+// sideColumns are the columns of the build side, which are lasting, or those of the current probe batch.
+type sideColumns struct {
+	cols       []arrow.Array
+	generation column.Generation
+	lasting    bool
+}
+
+func (t *joinTable) columns() sideColumns { return sideColumns{t.cols, t.generation, true} }
+func (p *probeSide) columns() sideColumns { return sideColumns{p.batch.Cols, p.generation, false} }
+
+// gather appends to out rows of a side's columns, which are the output's next columns.
+func (o *joinOutput) gather(out []arrow.Array, side sideColumns, rows []int32) []arrow.Array {
 	if o.lazy && o.apart {
 		rows = slices.Clone(rows)
 	}
-	pick := column.Picker{Rows: rows, Lasting: lasting}
-	for _, c := range cols {
+	pick := column.Picker{Rows: rows, Lasting: side.lasting, Generation: side.generation}
+	for _, c := range side.cols {
 		at := len(out)
 		if !o.need.needs(at) {
 			out = append(out, o.blank(at, len(rows)))
@@ -91,11 +101,13 @@ func (o *joinOutput) gather(out, cols []arrow.Array, rows []int32, lasting bool)
 
 // pairColumns appends a side's columns of the pairs at hand: those of the probe side as they are, where that is the same.
 func (j *hashJoin) pairColumns(out []arrow.Array, left bool, rows []int32) []arrow.Array {
-	cols := j.columnsOf(left)
-	if left != j.buildLeft && j.probe.allPaired() {
-		return append(out, cols...)
+	switch {
+	case left == j.buildLeft:
+		return j.output.gather(out, j.build.columns(), rows)
+	case j.probe.allPaired():
+		return append(out, j.probe.batch.Cols...)
 	}
-	return j.output.gather(out, cols, rows, left == j.buildLeft)
+	return j.output.gather(out, j.probe.columns(), rows)
 }
 
 // probeRows puts out rows of the probe side's batch by their state: all with a mark, or those that the kind asks for.
@@ -117,11 +129,11 @@ func (j *hashJoin) probeRows() Batch {
 	if !j.kind.pairs {
 		return Batch{Cols: b.Cols, Sel: sel, Rows: b.Rows}
 	}
-	return j.padded(b.Cols, sel, j.buildLeft, false)
+	return j.padded(j.probe.columns(), sel, j.buildLeft)
 }
 
 // padded makes rows of an outer join whose other side, the left one if leftNull, is NULL.
-func (j *hashJoin) padded(cols []arrow.Array, rows []int32, leftNull, lasting bool) Batch {
+func (j *hashJoin) padded(side sideColumns, rows []int32, leftNull bool) Batch {
 	if len(rows) == 0 {
 		return Batch{}
 	}
@@ -129,7 +141,7 @@ func (j *hashJoin) padded(cols []arrow.Array, rows []int32, leftNull, lasting bo
 	if leftNull {
 		out = append(out, nulls(j.left.Fields(), len(rows))...)
 	}
-	out = j.output.gather(out, cols, rows, lasting)
+	out = j.output.gather(out, side, rows)
 	if !leftNull {
 		out = append(out, nulls(j.right.Fields(), len(rows))...)
 	}
@@ -188,7 +200,7 @@ func (j *hashJoin) nextTail() (Batch, error) {
 		return Batch{}, io.EOF
 	}
 	var rows []int32
-	for ; j.tail < len(j.builtState) && len(rows) < column.BatchSize; j.tail++ {
+	for ; j.tail < len(j.builtState) && len(rows) < batchRows(j.env.Expr); j.tail++ {
 		if j.wanted(j.builtState[j.tail]) {
 			rows = append(rows, int32(j.tail))
 		}
@@ -197,9 +209,9 @@ func (j *hashJoin) nextTail() (Batch, error) {
 		return Batch{}, io.EOF
 	}
 	if j.kind.pairs {
-		return j.padded(j.build.cols, rows, !j.buildLeft, true), nil
+		return j.padded(j.build.columns(), rows, !j.buildLeft), nil
 	}
-	cols := j.output.gather(make([]arrow.Array, 0, len(j.fields)), j.build.cols, rows, true)
+	cols := j.output.gather(make([]arrow.Array, 0, len(j.fields)), j.build.columns(), rows)
 	if j.kind.mark { // all rows are wanted: they are consecutive
 		cols = append(cols, j.marks(j.builtState[rows[0]:][:len(rows)]))
 	}
@@ -216,7 +228,6 @@ func AllowEncoded(op Operator) {
 	}
 }
 
-func (o *observed) AllowEncoded()  { AllowEncoded(o.Operator) }
 func (s *selection) AllowEncoded() { AllowEncoded(s.Operator) }
 
 // AllowEncoded leaves strings where they are. Those of a join below stay there, too, if its rows neither go to files nor to other goroutines.

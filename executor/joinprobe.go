@@ -38,6 +38,8 @@ type probeSide struct {
 	unknown bool
 	lists   [][]int32 // candidates of each selected row in that case
 	sel     []int32
+
+	generation column.Generation // of batch
 }
 
 // walk is which candidates the rows meet. Where one pair is enough for a row, it first meets one of many, and the others only if that was none.
@@ -116,6 +118,7 @@ func (p *probeSide) start(b Batch, build *buildSide) error {
 		}
 	}
 	p.batch, p.active, p.unknown, p.at, p.within = b, true, false, 0, 0
+	p.generation = column.NewGeneration()
 	if err := p.lookUp(build); err != nil {
 		return err
 	}

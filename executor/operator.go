@@ -91,11 +91,11 @@ func typesOf(exprs []expr.Expr) []*tipb.FieldType {
 	return types
 }
 
-// loweredBatchRows is the batch size with lowered size thresholds: a small input then has several batches.
-const loweredBatchRows = 16
+// loweredBatchRows is the unit of lowered size thresholds: a small input then has several batches.
+const loweredBatchRows = optimization.DefaultBatchRows
 
 // batchRows returns the maximum number of rows in the batches that an operator produces.
-func batchRows(x *expr.Context) int { return expr.Threshold(x, column.BatchSize, loweredBatchRows) }
+func batchRows(x *expr.Context) int { return x.BatchRows() }
 
 // workersFor returns how many goroutines a parallel fast path may use: none if it is disabled.
 func (e *Env) workersFor(id optimization.ID) int {

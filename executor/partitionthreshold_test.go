@@ -55,7 +55,7 @@ func TestRankLimitedSortMatchesFullSort(t *testing.T) {
 				require.Equal(t, answer(sortOf(leaf(0), partition, order), input()), answer(leaf(0), sorted),
 					"%s %v %d", name, tp, limit)
 				if limit == 20 && name == "any" {
-					require.Less(t, sorted.(sortOp).collected(), rows/100)
+					require.Less(t, undecorated(sorted).(sortOp).collected(), rows/100)
 				}
 			}
 		}
@@ -84,7 +84,7 @@ func TestThresholdPausesForSmallPartitions(t *testing.T) {
 		for i, row := range got {
 			require.True(t, strings.HasSuffix(row, fmt.Sprint(least[i])), row)
 		}
-		s := op.(*partitionLimit).Operator.(sortOp)
+		s := undecorated(undecorated(op).(*partitionLimit).Operator).(sortOp)
 		require.Less(t, s.bar.seen, s.bar.offered)
 		require.Equal(t, size == 20, 2*s.collected() < size*partitions, s.collected())
 		require.NoError(t, op.Close())

@@ -188,7 +188,7 @@ func (s *pipelineState) prepare(pool *PipelinePool) (err error) {
 // state.
 func (s *pipelineState) addResets(op Operator) {
 	var below Operator
-	switch op := op.(type) {
+	switch op := undecorated(op).(type) {
 	case *pipelineInput, pipelineScan:
 		return
 	case *selection:

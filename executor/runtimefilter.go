@@ -28,7 +28,6 @@ func Narrow(op Operator, col int, keys *KeySet) {
 
 func (s *selection) Narrow(col int, keys *KeySet)     { Narrow(s.Operator, col, keys) }
 func (s *scanSelection) Narrow(col int, keys *KeySet) { Narrow(s.Scan, col, keys) }
-func (o *observed) Narrow(col int, keys *KeySet)      { Narrow(o.Operator, col, keys) }
 
 // Narrow implements Narrower. It forwards a filter on a probe-side column to the probe input, unless the join emits build rows
 // depending on whether they matched.

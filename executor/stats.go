@@ -81,7 +81,7 @@ func (s *Stats) observe(e *tipb.Executor, op Operator) Operator {
 	}
 	sum := &Summary{}
 	s.m[e] = sum
-	o := observed{Operator: op, now: s.now, sum: sum}
+	o := observed{decorator: decorator{op}, now: s.now, sum: sum}
 	if scan, ok := op.(Scan); ok {
 		return &observedScan{observed: o, scan: scan}
 	}
@@ -89,7 +89,7 @@ func (s *Stats) observe(e *tipb.Executor, op Operator) Operator {
 }
 
 type observed struct {
-	Operator
+	decorator
 	now func() time.Time
 	sum *Summary
 }

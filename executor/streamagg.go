@@ -6,8 +6,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
-
-	"github.com/scree-db/scree/codec/column"
 )
 
 // streamAggregation is aggregation of an input that has the rows of each group side by side: a group is complete when the
@@ -67,7 +65,7 @@ func (s *streamAggregation) Next(ctx context.Context) (Batch, error) {
 		}
 	}
 	from := s.next
-	s.next = min(from+column.BatchSize, s.count)
+	s.next = min(from+batchRows(s.plan.env.Expr), s.count)
 	return s.table.output(from, s.next, false)
 }
 

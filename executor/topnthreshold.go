@@ -142,7 +142,6 @@ func TellTop(op Operator, col int, top *TopRows) {
 }
 
 func (s *scanSelection) Top(col int, top *TopRows) { TellTop(s.Scan, col, top) }
-func (o *observed) Top(col int, top *TopRows)      { TellTop(o.Operator, col, top) }
 
 // FirstInt64 returns the smallest sort-key prefix that a block can contain if its values are in [low, high]. nulls means that it
 // also contains NULLs.

@@ -148,9 +148,6 @@ func collectWarnings(to *expr.Warnings, worker *Env) {
 type Lasting interface{ Lasting() bool }
 
 func hasStableBatches(op Operator) bool {
-	if o, ok := op.(*observed); ok {
-		op = o.Operator
-	}
 	l, ok := op.(Lasting)
 	return ok && l.Lasting()
 }

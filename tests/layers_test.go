@@ -23,7 +23,7 @@ var layers = []string{
 	"internal/overload internal/coalesce internal/inline internal/waits internal/benchtable internal/chartable",
 	"internal/hamt internal/taskgroup internal/setting internal/files/durable internal/simd internal/tpch internal/feature",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
-	"executor/textbatch executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
+	"executor/lifetime executor/textbatch executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
 	"internal/clusterclock internal/net/direct internal/historytoken internal/gcquery",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
 	"internal/net/mux internal/clusterclock/clusterclocktest",

@@ -8,9 +8,16 @@ import (
 // Batch is a set of columns of equal length and the rows among them that count.
 //
 // Invariants: every column has Rows values and Offset 0; Sel, when not nil, lists physical row numbers in ascending
-// order. What a column holds at an unselected row is undefined. The receiver of a batch must not change it, and may
-// read it only until it asks its producer for the next one; who needs it longer makes a copy with Compact. Columns are
+// order. What a column holds at an unselected row is undefined. The receiver of a batch must not change it. Columns are
 // Encoded only if the receiver has asked for that.
+//
+// # Lifetime
+//
+// An array is valid until its producer is called again or closed. That holds for the batches of operators, the results of
+// expressions, and the arrays of a Builder, Buffer or RowView. A consumer that needs the values longer copies them with Compact,
+// unless the producer declares them lasting. Afterwards the producer may overwrite the memory, and may return the same array
+// with other values. Neither the identity nor the address of an array is therefore a cache key: a cache keys on values, or on a
+// SourceKey.
 type Batch struct {
 	Cols []arrow.Array
 	// Sel lists the selected rows; nil selects all of them.

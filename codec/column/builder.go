@@ -10,6 +10,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/decimal256"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/internal/invariants"
 )
 
 // Builder fills one column. The slice of its kind is exported so that decoders and kernels may append to it in tight
@@ -67,6 +69,9 @@ func (b *Builder) IsNull(i int) bool { return b.nulls > 0 && !bitutil.BitIsSet(b
 
 // Reset forgets the rows and keeps the memory.
 func (b *Builder) Reset() {
+	if invariants.Enabled {
+		b.poison()
+	}
 	b.I64, b.U64, b.F64 = b.I64[:0], b.U64[:0], b.F64[:0]
 	b.D128, b.D256 = b.D128[:0], b.D256[:0]
 	b.Data = b.Data[:0]
@@ -74,6 +79,16 @@ func (b *Builder) Reset() {
 		b.Ends = append(b.Ends[:0], 0)
 	}
 	b.valid, b.nulls, b.rows = b.valid[:0], 0, 0
+}
+
+// poison overwrites the values of the arrays that alias b, so that a late reader gets a wrong result every time.
+func (b *Builder) poison() {
+	invariants.Poison(arrow.Int64Traits.CastToBytes(b.I64))
+	invariants.Poison(arrow.Uint64Traits.CastToBytes(b.U64))
+	invariants.Poison(arrow.Float64Traits.CastToBytes(b.F64))
+	invariants.Poison(arrow.Decimal128Traits.CastToBytes(b.D128))
+	invariants.Poison(arrow.Decimal256Traits.CastToBytes(b.D256))
+	invariants.Poison(b.Data)
 }
 
 // Appended counts n values that the caller appended, none of them NULL.

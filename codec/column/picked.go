@@ -13,6 +13,7 @@ type Picked struct {
 	encoded
 	source     arrow.Array
 	rows       []int32 // rows of source; a negative row is NULL
+	generation Generation
 	lasting    bool
 	nullsKnown bool // valid and nulls have been computed
 }
@@ -26,18 +27,20 @@ type Picker struct {
 	// Lasting indicates that the source columns stay unchanged for as long as they are referenced. Otherwise they are valid only as
 	// long as their batch.
 	Lasting bool
+	// Generation is that of the source columns. Without one, consumers cache nothing for them.
+	Generation Generation
 
 	innerRows, composedRows []int32 // cache: the rows of the last Picked source, and Rows mapped through them
 }
 
 // Pick returns p.Rows of a column. If that column is itself a Picked, the result refers directly to its source.
 func (p *Picker) Pick(of arrow.Array) *Picked {
-	out := &Picked{source: of, rows: p.Rows, lasting: p.Lasting}
+	out := &Picked{source: of, rows: p.Rows, generation: p.Generation, lasting: p.Lasting}
 	if inner, ok := of.(*Picked); ok {
 		if p.composedRows == nil || !SameRows(p.innerRows, inner.rows) {
 			p.innerRows, p.composedRows = inner.rows, inner.sourceRows(p.Rows)
 		}
-		out.source, out.rows, out.lasting = inner.source, p.composedRows, inner.lasting
+		out.source, out.rows, out.generation, out.lasting = inner.source, p.composedRows, inner.generation, inner.lasting
 	}
 	out.encoded = encoded{kind: Bytes, rows: len(p.Rows), self: out}
 	return out

@@ -23,8 +23,8 @@ type extremeBytes struct {
 	prefix  *prefixOrder // nil for JSON
 	ranks   []uint64     // a lower bound of the rank of each best
 	rows    []int32
-	// offered has for each row of source the last group that it was offered to, plus 1. source is nil unless it is lasting.
-	source  arrow.Array
+	// offered has for each row of source the last group that it was offered to, plus 1.
+	source  column.SourceKey
 	offered []uint32
 }
 
@@ -173,7 +173,7 @@ func (e *extremeBytes) updateRun(run Run, a arrow.Array) {
 			}
 			rows = e.rows
 		}
-		if rows = rows[:run.N]; e.trackSource(source, a.IsLasting(), len(rows)) {
+		if rows = rows[:run.N]; e.trackSource(a, len(rows)) {
 			rows = e.newRows(run.Group, rows)
 		}
 		if len(rows) > 0 {
@@ -186,18 +186,15 @@ func (e *extremeBytes) updateRun(run Run, a arrow.Array) {
 
 // trackSource prepares newRows for a run of a column.Picked, and reports whether its rows are likely to repeat. Those of a lasting
 // source, such as the build side of a join, also repeat in later batches.
-func (e *extremeBytes) trackSource(source arrow.Array, lasting bool, rows int) bool {
-	switch {
-	case lasting && source == e.source:
+func (e *extremeBytes) trackSource(p *column.Picked, rows int) bool {
+	if e.source.Matches(p) {
 		return true
-	case lasting && source.Len() <= maxSourceRatio*rows:
-		e.source = source
-	case minRowsPerCode*source.Len() <= rows:
-		e.source = nil
-	default:
+	}
+	source, _ := p.Source()
+	if repeats := minRowsPerCode*source.Len() <= rows || p.IsLasting() && source.Len() <= maxSourceRatio*rows; !repeats {
 		return false
 	}
-	e.offered = grow(e.offered[:0], source.Len())
+	e.source, e.offered = p.SourceKey(), grow(e.offered[:0], source.Len())
 	return true
 }
 

@@ -83,7 +83,7 @@ func TestMaxOfPickedStringsAcrossBatches(t *testing.T) {
 		}
 		for range 10 {
 			rows, group := rapid.SliceOfN(rapid.Int32Range(-1, 2), 1, 30).Draw(t, "rows"), rapid.Uint32Max(2).Draw(t, "group")
-			picker := column.Picker{Rows: rows, Lasting: rapid.Bool().Draw(t, "lasting")}
+			picker := column.Picker{Rows: rows, Lasting: rapid.Bool().Draw(t, "lasting"), Generation: 1}
 			a := picker.Pick(sources[rapid.IntRange(0, 1).Draw(t, "source")])
 			require.NoError(t, accs[0].UpdateRun(Run{Group: group, N: len(rows)}, []arrow.Array{a}))
 			require.NoError(t, accs[1].Update(slices.Repeat([]uint32{group}, len(rows)), []arrow.Array{a.Plain(nil, nil)}))

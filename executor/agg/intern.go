@@ -22,9 +22,9 @@ type stringInterner struct {
 	fresh   []int32
 	words   []uint64 // scratch for packInterned
 
-	source    arrow.Array // source column of the last column.Picked
-	picked    int         // rows that have referred to source
-	sourceIDs []uint32    // ID plus 1 for each source row, 0 if unknown; empty until enough rows were picked
+	source    column.SourceKey // of the last column.Picked
+	picked    int              // rows that have referred to source
+	sourceIDs []uint32         // ID plus 1 for each source row, 0 if unknown; empty until enough rows were picked
 	missing   []int32
 }
 
@@ -64,11 +64,11 @@ func (n *stringInterner) put(out []uint64, stride int, a arrow.Array) {
 			out[i*stride] = uint64(numbers[code])
 		}
 	case *column.Picked:
-		of, rows := a.Source()
-		if !n.cacheSourceIDs(of, rows) {
+		if !n.cacheSourceIDs(a) {
 			n.put(out, stride, a.Plain(nil, nil))
 			return
 		}
+		_, rows := a.Source()
 		for i, r := range rows {
 			out[i*stride] = uint64(n.sourceIDs[max(r, 0)] - 1)
 		}
@@ -120,11 +120,12 @@ func (g *Grouper) packInterned(cols []arrow.Array, rows int) (ok bool) {
 	return true
 }
 
-// cacheSourceIDs ensures that the given rows of a source column have cached IDs. It returns false while too few rows have been
-// picked for a cache.
-func (n *stringInterner) cacheSourceIDs(of arrow.Array, rows []int32) (ok bool) {
-	if of != n.source {
-		n.source, n.picked, n.sourceIDs = of, 0, n.sourceIDs[:0]
+// cacheSourceIDs ensures that the source rows of p have cached IDs. It returns false while too few rows have been picked for a
+// cache.
+func (n *stringInterner) cacheSourceIDs(p *column.Picked) (ok bool) {
+	of, rows := p.Source()
+	if !n.source.Matches(p) {
+		n.source, n.picked, n.sourceIDs = p.SourceKey(), 0, n.sourceIDs[:0]
 	}
 	if n.picked += len(rows); len(n.sourceIDs) == 0 {
 		if n.picked < of.Len()/maxSourceRatio {

@@ -49,7 +49,7 @@ func TestInternedStringsPreserveGroups(t *testing.T) {
 				for i := range picks {
 					picks[i] = int32(rng.IntN(of.Len()+1)) - 1
 				}
-				p := column.NewPicked(of, picks)
+				p := (&column.Picker{Rows: picks, Generation: 1}).Pick(of)
 				flat[c] = column.Plain(p, nil, nil)
 				inputs[c] = p
 				switch {

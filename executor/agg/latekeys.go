@@ -30,7 +30,8 @@ type keySource struct {
 	positions []int
 	keys      []keyColumn
 	columns   []arrow.Array
-	rows      []int32 // source rows of the current batch
+	cacheKeys []column.SourceKey // of columns
+	rows      []int32            // source rows of the current batch
 	table     table
 	count     int      // distinct values
 	ids       []uint32 // ID plus 1 by source row plus 1, 0 if unknown; index 0 is the all-NULL row
@@ -86,6 +87,7 @@ func (g *Grouper) newLateKeys(cols []arrow.Array) *lateKeys {
 		}
 		s := &p.sources[at]
 		s.positions, s.keys, s.columns = append(s.positions, i), append(s.keys, g.cols[i]), append(s.columns, of)
+		s.cacheKeys = append(s.cacheKeys, picked.SourceKey())
 	}
 	if len(p.sources) == 0 {
 		return nil
@@ -107,11 +109,11 @@ func (p *lateKeys) setBatch(cols []arrow.Array) bool {
 		s := &p.sources[i]
 		for k, at := range s.positions {
 			picked, ok := cols[at].(*column.Picked)
-			if !ok {
+			if !ok || !s.cacheKeys[k].Matches(picked) {
 				return false
 			}
-			of, rows := picked.Source()
-			if of != s.columns[k] || k > 0 && !column.SameRows(rows, s.rows) {
+			_, rows := picked.Source()
+			if k > 0 && !column.SameRows(rows, s.rows) {
 				return false
 			}
 			s.rows = rows

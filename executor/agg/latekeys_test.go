@@ -56,7 +56,7 @@ func TestLateKeysMatchCopiedKeys(t *testing.T) {
 					inputs[c] = flat[c]
 					continue
 				}
-				p := (&column.Picker{Rows: picks[c/3], Lasting: true}).Pick(tables[c/3][c])
+				p := (&column.Picker{Rows: picks[c/3], Lasting: true, Generation: 1}).Pick(tables[c/3][c])
 				flat[c], inputs[c] = column.Plain(p, nil, nil), p
 				if batch == copied {
 					inputs[c] = flat[c]
@@ -88,7 +88,7 @@ func TestLateKeysWithRepeatedLeadValues(t *testing.T) {
 	require.NoError(t, err)
 	picked.NameStrings()
 	for batch := range 10 {
-		picker := &column.Picker{Lasting: true}
+		picker := &column.Picker{Lasting: true, Generation: 1}
 		for range 200 {
 			picker.Rows = append(picker.Rows, int32(rng.IntN(min(100+300*batch, size))-1))
 		}

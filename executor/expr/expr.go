@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/lifetime"
 )
 
 // Expr is a compiled expression. It keeps buffers between calls: one goroutine, and a result lives until the next Eval.
@@ -41,7 +42,7 @@ func Compile(e *tipb.Expr, input []*tipb.FieldType, ctx *Context) (Expr, error) 
 	if err != nil {
 		return nil, err
 	}
-	return &program{root: root}, nil
+	return &program{root: root, guard: lifetime.NewGuard()}, nil
 }
 
 // EvalConst evaluates an expression without columns to one row. Nothing changes the result later.

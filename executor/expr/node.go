@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/lifetime"
 	"github.com/scree-db/scree/internal/invariants"
 )
 
@@ -341,6 +342,8 @@ type program struct {
 	in   input
 	load func(col int, encoded bool) error // see input
 	flat vec                               // a constant spread over rows
+
+	guard *lifetime.Guard // nil unless invariants are enabled
 }
 
 var _ Expr = (*program)(nil)
@@ -380,7 +383,7 @@ func (p *program) EvalEncoded(b column.Batch) (arrow.Array, error) {
 			return nil, err
 		}
 		if ok {
-			return v.array(b.Rows, &p.row), nil
+			return p.result(v, b.Rows), nil
 		}
 	}
 	return p.Eval(b)
@@ -404,7 +407,17 @@ func (p *program) Eval(b column.Batch) (arrow.Array, error) {
 		}
 		v = &p.flat
 	}
-	return v.array(b.Rows, &p.row), nil
+	return p.result(v, b.Rows), nil
+}
+
+// result returns v as an array that is valid until the next evaluation.
+func (p *program) result(v *vec, rows int) arrow.Array {
+	a := v.array(rows, &p.row)
+	if p.guard != nil {
+		p.guard.Expire()
+		return p.guard.Lend(a)
+	}
+	return a
 }
 
 // spread repeats a constant at the selected rows only: a wide projection evaluates one batch many times, a few rows at a time.

@@ -89,7 +89,7 @@ func selectCodes(c *column.Coded, test func(code int) bool, rows rowset, dst []i
 // source row at most once, on first use, and caches the result until the source column changes.
 type pickedTest struct {
 	test    stringTest
-	source  arrow.Array
+	source  column.SourceKey
 	strings func(row int) []byte // accessor of source
 	results []testResult         // one for each source row
 }
@@ -105,8 +105,8 @@ const (
 // choose selects the rows that pass.
 func (t *pickedTest) choose(p *column.Picked, rows rowset, dst []int32) []int32 {
 	of, from := p.Source()
-	if of != t.source {
-		t.source, t.strings = of, stringsOf(of)
+	if !t.source.Matches(p) {
+		t.source, t.strings = p.SourceKey(), stringsOf(of)
 		t.results = resize(t.results, of.Len())
 		clear(t.results)
 	}

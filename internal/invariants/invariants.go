@@ -27,3 +27,14 @@ func enabled(variable string, test bool, args []string) bool {
 func Failf(format string, args ...any) {
 	panic("invariant violated: " + fmt.Sprintf(format, args...))
 }
+
+// Poison overwrites memory whose lifetime has ended.
+func Poison(memory []byte) {
+	if len(memory) == 0 {
+		return
+	}
+	memory[0] = 0xdb
+	for done := 1; done < len(memory); done *= 2 {
+		copy(memory[done:], memory[:done])
+	}
+}

@@ -21,10 +21,9 @@ const (
 	// preparedLocksMax is the number of locks from which a scan does not wait for a build. They are those of a large transaction,
 	// and the build would put all of its rows into a delta, twice.
 	preparedLocksMax = 8 << 10
-	// smallPartRows bounds the parts that get blocks of smallBlockRows if a statement has lowered size thresholds. Larger parts get
+	// smallPartRows bounds the parts that get small blocks if a statement has lowered size thresholds. Larger parts get
 	// regular blocks, because all sessions share a segment.
-	smallPartRows  = 1024
-	smallBlockRows = 32
+	smallPartRows = 1024
 )
 
 // Read is a request's read of columns in one region.
@@ -33,8 +32,10 @@ type Read struct {
 	Snap    storage.Snapshot
 	TS      uint64
 	Columns []columnar.ColumnKey
-	// Unlimited means that a query reads its ranges to their end. Lowered means that it has lowered size thresholds.
-	Unlimited, Lowered bool
+	// Unlimited means that a query reads its ranges to their end.
+	Unlimited bool
+	// SmallBlockRows is the size of the blocks of a small part, if the query has lowered size thresholds, and 0 otherwise.
+	SmallBlockRows int
 }
 
 // requestTask returns a task for a part of the read's region, for which the request waits.
@@ -108,14 +109,14 @@ func (m *Manager) PrepareScan(
 		return false, nil
 	}
 	t, rowsMin := m.requestTask(read, space), max(m.opts.RowsMin, preparedRows)
-	if read.Lowered {
+	if read.SmallBlockRows > 0 {
 		rowsMin = smallPartRows
 		large, err := hasRows(read.Snap, t.start, t.end, t.readTS, smallPartRows)
 		if err != nil {
 			return false, err
 		}
 		if !large && !slices.ContainsFunc(m.store.Segments(t.start, t.end), isLarge) {
-			t.smallBlocks = smallBlockRows
+			t.smallBlocks = read.SmallBlockRows
 			return t.loadNow(ctx, read.Snap, 1)
 		}
 	}
