@@ -2,12 +2,14 @@ package differential
 
 import (
 	"database/sql"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/sqlgen"
@@ -20,7 +22,7 @@ func newSession(t *testing.T, db *sql.DB) *session {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, conn.Close()) })
 	s := &session{conn}
-	s.mustExec(t, "SET NAMES utf8mb4 COLLATE utf8mb4_bin", "SET time_zone = 'Europe/Berlin'")
+	s.mustExec(t, "SET NAMES utf8mb4 COLLATE utf8mb4_bin", "SET time_zone = 'Europe/Berlin'", "SET group_concat_max_len = 1 << 26")
 	return s
 }
 
@@ -45,7 +47,36 @@ func (s *session) run(t *testing.T, st sqlgen.Statement) result {
 			return result{err: err}
 		}
 	}
-	rows, err := s.conn.QueryContext(t.Context(), st.Query)
+	var all result
+	for _, text := range st.Script() {
+		r := s.query(t, st, text)
+		if r.err != nil {
+			return r
+		}
+		all.rows = append(all.rows, r.rows...)
+	}
+	return all
+}
+
+// runFresh is run with a new prepared statement for each execution, which therefore reuses nothing.
+func (s *session) runFresh(t *testing.T, st sqlgen.Statement) (all result) {
+	if st.Arguments == nil {
+		return s.run(t, st)
+	}
+	for arguments := range slices.Chunk(st.Arguments, 1) {
+		st.Arguments = arguments
+		r := s.run(t, st)
+		if r.err != nil {
+			return r
+		}
+		all.rows = append(all.rows, r.rows...)
+	}
+	return all
+}
+
+// query runs one statement of a script.
+func (s *session) query(t *testing.T, st sqlgen.Statement, text string) result {
+	rows, err := s.conn.QueryContext(t.Context(), text)
 	if err != nil {
 		return result{err: err}
 	}
@@ -71,8 +102,21 @@ func (s *session) run(t *testing.T, st sqlgen.Statement) result {
 	return result{out, rows.Err()}
 }
 
-// diff describes the first difference. It returns "" if there is none.
+// code returns the number of the error, or 0 if it is none or an internal one.
+func (r result) code() uint16 {
+	const internalError = 1105
+	if e, ok := errors.AsType[*mysql.MySQLError](r.err); ok && e.Number != internalError {
+		return e.Number
+	}
+	return 0
+}
+
+// diff describes the first difference. It returns "" if there is none. Two errors are equal: the order of evaluation decides which
+// comes first.
 func (r result) diff(want result) string {
+	if r.code() != 0 && want.code() != 0 {
+		return ""
+	}
 	if r.err != nil || want.err != nil {
 		return fmt.Sprintf("got error %v, want error %v", r.err, want.err)
 	}

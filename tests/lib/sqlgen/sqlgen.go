@@ -1,6 +1,6 @@
 // Package sqlgen generates queries and DML from a seed, for tests that compare two ways of running them. The statements have
-// deterministic results and raise no errors. They use four tables with fixed columns and random rows; package randomschema
-// generates the columns too.
+// deterministic results and raise no errors. They use four tables with fixed columns and random rows; packages randomschema
+// and boundary generate the columns too.
 //
 // A session must set its connection's collation to utf8mb4_bin.
 package sqlgen
@@ -29,21 +29,65 @@ type Statement struct {
 	Query  string
 	// OracleQuery is an equivalent of Query for MySQL, if that lacks a function.
 	OracleQuery string
+	// NoOracle is set if the query has no equivalent in MySQL.
+	NoOracle bool
 	// Ordered is set if the query defines the order of its rows.
 	Ordered bool
-
-	cols []value
+	// MayFail is set if some values make the query fail, such as by an overflow.
+	MayFail bool
+	// Arguments has the literals for the placeholders of Query, for each of several executions. It is nil for a plain query.
+	Arguments [][]string
+	// Matches says how to compare each column. Further columns must be identical.
+	Matches []Match
 }
 
+// Match is a way to compare the fields of a column.
+type Match int
+
+const (
+	Identical Match = iota
+	// Collated is for a string that represents a group of strings that are equal in their collation.
+	Collated
+	// Approximate is for a DOUBLE.
+	Approximate
+)
+
 func newStatement(shape, change string, r relation) Statement {
-	return Statement{Shape: shape, Change: change, Query: r.sql, OracleQuery: r.forOracle, Ordered: r.ordered, cols: r.cols}
+	s := Statement{Shape: shape, Change: change, Query: r.sql, OracleQuery: r.forOracle, Ordered: r.ordered}
+	s.Matches = make([]Match, len(r.cols))
+	for i, c := range r.cols {
+		switch {
+		case c.representative:
+			s.Matches[i] = Collated
+		case c.kind == double:
+			s.Matches[i] = Approximate
+		}
+	}
+	return s
 }
 
 func (s Statement) String() string {
+	text := strings.Join(s.Script(), "; ") + ";"
 	if s.Change == "" {
-		return s.Query + ";"
+		return text
 	}
-	return "BEGIN; " + s.Change + "; " + s.Query + "; ROLLBACK;"
+	return "BEGIN; " + s.Change + "; " + text + " ROLLBACK;"
+}
+
+// Script returns the statements that run the query, without Change. Those that begin with PREPARE or SET return no rows.
+func (s Statement) Script() []string {
+	if s.Arguments == nil {
+		return []string{s.Query}
+	}
+	list := []string{"PREPARE shape FROM '" + strings.NewReplacer(`\`, `\\`, "'", "''").Replace(s.Query) + "'"}
+	for _, literals := range s.Arguments {
+		var names, assignments []string
+		for i, literal := range literals {
+			names, assignments = append(names, "@p"+strconv.Itoa(i)), append(assignments, "@p"+strconv.Itoa(i)+" = "+literal)
+		}
+		list = append(list, "SET "+strings.Join(assignments, ", "), "EXECUTE shape USING "+strings.Join(names, ", "))
+	}
+	return list
 }
 
 // Normalize returns a field of the i-th column without what SQL leaves unspecified: which of several equal strings represents a
@@ -52,10 +96,10 @@ func (s Statement) Normalize(i int, field sql.NullString) string {
 	switch {
 	case !field.Valid:
 		return "NULL"
-	case i >= len(s.cols): // the statement is not from a Generator
-	case s.cols[i].representative:
+	case i >= len(s.Matches):
+	case s.Matches[i] == Collated:
 		return strings.ReplaceAll(strings.ToLower(strings.TrimRight(field.String, " ")), "ä", "a")
-	case s.cols[i].kind == double:
+	case s.Matches[i] == Approximate:
 		if f, err := strconv.ParseFloat(field.String, 64); err == nil {
 			const offTies = 1 + 1e-11                           // a result such as 3458.296875 must not round by its last bit
 			return strconv.FormatFloat(f*offTies+0, 'g', 9, 64) // adding zero turns -0 into 0

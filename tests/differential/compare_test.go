@@ -1,0 +1,120 @@
+package differential
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/storage/engine"
+	"github.com/scree-db/scree/tests/lib/sqlgen"
+)
+
+// settings are one way to run a statement.
+type settings struct {
+	on *session
+	// session and stores list the disabled optimizations.
+	session optimization.Set
+	stores  engine.FastPaths
+	// variation applies if session has SizeThresholds. It has no effect with -ours.
+	variation optimization.Variation
+}
+
+// setConfig is the statement that applies the settings of the stores.
+func (s settings) setConfig() string {
+	return "SET CONFIG tikv `storage.disabled-optimizations` = '" + s.stores.String() + "'"
+}
+
+func (f *fixture) apply(t *testing.T, s settings) {
+	s.on.mustExec(t, "SET scree_disabled_optimizations = '"+s.session.String()+"'")
+	optimization.Vary(s.variation)
+	for _, store := range f.stores {
+		store.DisableFastPaths(s.stores)
+	}
+	if f.stores == nil {
+		s.on.mustExec(t, s.setConfig())
+	}
+}
+
+// lowered returns settings with all optimizations, and with a random batch size and choice of lowered thresholds.
+func (f *fixture) lowered(on *session) settings {
+	sizes := []int{1, 1, 2, 3, 7, 16, 16, 16, 64, 64, 200}
+	s := settings{on: on, session: optimization.Set{}.With(optimization.SizeThresholds)}
+	s.variation.BatchRows = sizes[f.random.IntN(len(sizes))]
+	if f.random.IntN(3) > 0 {
+		s.variation.Seed = f.random.Uint64()
+	}
+	return s
+}
+
+// subset returns lowered settings without some optimizations, for either session.
+func (f *fixture) subset() settings {
+	s := f.lowered([]*session{f.local, f.remote}[f.random.IntN(2)])
+	for _, id := range f.optimizations {
+		if f.random.IntN(5) == 0 {
+			s.session = s.session.With(id)
+		}
+	}
+	s.stores = engine.FastPaths(f.random.Uint32()) & f.fastPaths
+	return s
+}
+
+// check fails the test if the result of a statement depends on the settings. It ends a seed after -failures such statements.
+func (f *fixture) check(t *testing.T, s sqlgen.Statement) {
+	if report := f.compare(t, s); report != "" {
+		t.Errorf("shape %s %s\n%s", s.Shape, report, s)
+		if f.failed++; f.failed >= *maxFailed {
+			t.FailNow()
+		}
+	}
+}
+
+// compare runs a statement under several settings and describes the first difference. It returns "" if there is none.
+func (f *fixture) compare(t *testing.T, s sqlgen.Statement) string {
+	list := []settings{f.lowered(f.local), {on: f.local}, f.subset()}
+	f.compared++
+	f.apply(t, settings{on: f.local, session: optimization.Set{}.With(f.optimizations...), stores: f.fastPaths})
+	want := f.local.runFresh(t, s)
+	if want.err != nil && (!s.MayFail || want.code() == 0) {
+		return fmt.Sprintf("fails without optimizations: %v", want.err)
+	}
+	if len(want.rows) > 0 {
+		f.nonEmpty++
+	}
+	for _, c := range list {
+		if diff := f.execute(t, c, s).diff(want); diff != "" {
+			return fmt.Sprintf("is corrected by disabling [%s]: %s\n%s;\nSET scree_disabled_optimizations = '%s'; -- remote: %t, %+v",
+				f.suspects(t, c, s, want), diff, c.setConfig(), c.session, c.on == f.remote, c.variation)
+		}
+	}
+	if f.oracle != nil && !s.NoOracle {
+		s.Query = cmp.Or(s.OracleQuery, s.Query)
+		if diff := want.diff(f.oracle.runFresh(t, s)); diff != "" {
+			return "differs from the MySQL oracle: " + diff
+		}
+	}
+	return ""
+}
+
+func (f *fixture) execute(t *testing.T, c settings, s sqlgen.Statement) result {
+	f.apply(t, c)
+	return c.on.run(t, s)
+}
+
+// suspects lists each optimization without which the statement returns the expected result.
+func (f *fixture) suspects(t *testing.T, c settings, s sqlgen.Statement, want result) string {
+	var names []string
+	try := func(name string, without settings) {
+		if without != c && f.execute(t, without, s).diff(want) == "" {
+			names = append(names, name)
+		}
+	}
+	for _, id := range f.optimizations {
+		try(id.String(), settings{c.on, c.session.With(id), c.stores, c.variation})
+	}
+	for p := engine.FastPaths(1); p <= engine.AllFastPaths; p <<= 1 {
+		try(p.String(), settings{c.on, c.session, c.stores | p&f.fastPaths, c.variation})
+	}
+	return strings.Join(names, " ")
+}
