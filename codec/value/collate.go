@@ -15,7 +15,8 @@ type Collator interface {
 	KeyIsIdentity() bool
 	// PadSpace reports whether trailing spaces are ignored by Compare.
 	PadSpace() bool
-	// CaseInsensitive reports whether LIKE and friends must fold case.
+	// CaseInsensitive reports whether different characters may be equal, so that LIKE must compare their weights. That also holds
+	// for a collation such as utf8mb4_0900_as_cs, which distinguishes case.
 	CaseInsensitive() bool
 }
 

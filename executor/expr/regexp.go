@@ -287,7 +287,8 @@ func bindRegexp(f *frame, match int, bind func(r *regexpCall, f *frame) kernel) 
 	if err != nil {
 		return nil, err
 	}
-	r := &regexpCall{match: match, fold: c.CaseInsensitive(), binary: abs32(f.collation()) == collationBinary}
+	fold := c.CaseInsensitive() && strings.HasSuffix(value.CollationName(f.collation()), "_ci")
+	r := &regexpCall{match: match, fold: fold, binary: abs32(f.collation()) == collationBinary}
 	r.meter.ctx = f.ctx
 	return bind(r, f), nil
 }
