@@ -328,7 +328,7 @@ func (f *frame) castReal(i int, x float64) error {
 	n, clamped := realToInt(x, f.out.kind == column.Uint64)
 	f.out.i64[i] = n
 	if clamped {
-		return f.ctx.overflowed(outOfRange(f.intName(), "%g", x), truncatedWrong("INTEGER", f.a[0].realText(i)))
+		return f.ctx.overflowed(outOfRange(f.intName(), "%g", x), truncatedWrong("INTEGER", doubleText(x)))
 	}
 	return nil
 }
@@ -374,8 +374,10 @@ func castRealAsTime(f *frame, i int) error {
 	return f.putTime(i, t, err)
 }
 
-func (v *vec) realText(i int) []byte {
-	return datum.AppendFloat(nil, v.real(i), &tipb.FieldType{Tp: column.TypeDouble, Decimal: -1})
+func (v *vec) realText(i int) []byte { return doubleText(v.real(i)) }
+
+func doubleText(x float64) []byte {
+	return datum.AppendFloat(nil, x, &tipb.FieldType{Tp: column.TypeDouble, Decimal: -1})
 }
 
 func castRealAsDuration(f *frame, i int) error {
