@@ -202,3 +202,34 @@ sql
 SELECT HEX(UUID_TO_BIN('00000001-0002-0003-0004-000000000005', 0.4));
 ----
 00030002000000010004000000000005
+
+# DISTINCT keeps only the shown digits of a quotient from a derived table.
+sql
+CREATE TABLE shares (a INT, b INT, s VARCHAR(5));
+INSERT INTO shares VALUES (3, 1, 'a'), (3, 1, 'a'), (1, 0, 'b');
+SELECT DISTINCT x.q, y.s FROM (SELECT a / 3 AS q FROM shares) x JOIN shares y ON x.q >= y.b ORDER BY x.q, y.s;
+SELECT q * 3 FROM (SELECT DISTINCT x.q, y.b FROM (SELECT a / 3 AS q FROM shares) x JOIN shares y ON x.q > y.b) z ORDER BY 1;
+----
+OK, 0 rows affected
+OK, 3 rows affected
+0.3333	b
+1.0000	a
+1.0000	b
+0.9999
+3.0000
+
+# A regular expression ignores case only if its collation does.
+sql
+SELECT 'AB' COLLATE utf8mb4_0900_as_cs REGEXP 'ab', 'AB' COLLATE utf8mb4_0900_as_ci REGEXP 'ab';
+SELECT CONVERT('AB' USING latin1) COLLATE latin1_general_cs REGEXP 'ab', REGEXP_LIKE('AB' COLLATE utf8mb4_0900_as_cs, 'ab', 'i');
+SELECT REGEXP_REPLACE('aA' COLLATE utf8mb4_0900_as_cs, 'a', '-');
+----
+0	1
+0	1
+-A
+
+# A JSON number beyond the range of BIGINT is clamped.
+sql
+SELECT CAST(CAST(3e38 AS JSON) AS SIGNED), CAST(CAST(-3e38 AS JSON) AS SIGNED);
+----
+9223372036854775807	-9223372036854775808

@@ -427,6 +427,11 @@ func (q *selectBuilder) distinct(exprs []*scalar.Expr) (node logical.Node, cols 
 	below := q.window.place(q.node)
 	others := scalar.SetOf(below.Columns())
 	p := q.b.newProject(below, exprs)
+	for i, e := range exprs {
+		if p.Out[i].Exact != nil { // the groups have only the digits that are shown
+			p.Out[i] = q.b.ColumnOf(e)
+		}
+	}
 	cols = p.Out
 	for _, c := range cols {
 		delete(others, c)
