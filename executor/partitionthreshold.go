@@ -20,6 +20,7 @@ import (
 // Precondition: N is between 1 and partitionThresholdLimitMax, and there is an ORDER BY column. It keeps the N smallest sort-key
 // prefixes of each partition. A row whose prefix exceeds all of them has at least N rows before it, and is dropped.
 type partitionThreshold struct {
+	x          *expr.Context
 	limit      int
 	distinct   bool // equal prefixes count once, for DENSE_RANK
 	groups     *agg.Grouper
@@ -54,7 +55,7 @@ func newPartitionThreshold(x *expr.Context, keys []*tipb.FieldType, orders int, 
 	if limit == 0 || limit > partitionThresholdLimitMax || orders == 0 {
 		return nil
 	}
-	p := &partitionThreshold{limit: int(limit), distinct: distinct, keys: make([]arrow.Array, len(keys)), rows: []int32{}}
+	p := &partitionThreshold{x: x, limit: int(limit), distinct: distinct, keys: make([]arrow.Array, len(keys)), rows: []int32{}}
 	p.sampleRows = expr.Threshold(x, partitionThresholdSample, 8*loweredBatchRows)
 	if len(keys) > 0 {
 		groups, err := agg.NewGrouperFor(keys, x)
@@ -92,7 +93,7 @@ func (p *partitionThreshold) filter(b Batch, keys []arrow.Array, spec *sortSpec,
 		}
 	}
 	p.seen, p.kept = p.seen+b.Len(), p.kept+len(p.rows)
-	if len(p.least) > partitionThresholdPrefixesMax {
+	if len(p.least) > expr.Threshold(p.x, partitionThresholdPrefixesMax, 128) {
 		return p.rows, 2*p.kept < p.seen
 	}
 	return p.rows, p.seen < p.sampleRows || 10*p.kept < 9*p.seen
@@ -100,7 +101,8 @@ func (p *partitionThreshold) filter(b Batch, keys []arrow.Array, spec *sortSpec,
 
 // pauses reports whether there are many partitions, which are still too small on average. Skipping rows only loosens the threshold.
 func (p *partitionThreshold) pauses() bool {
-	return p.groups != nil && p.groups.Len() > partitionsCached && p.offered < rowsPerLimitMin*len(p.least)
+	return p.groups != nil && p.groups.Len() > expr.Threshold(p.x, partitionsCached, 32) &&
+		p.offered < rowsPerLimitMin*len(p.least)
 }
 
 // assignPartitions numbers the partitions of the rows of b, and extends least for new partitions.

@@ -58,11 +58,12 @@ func (b *distinctBitmaps) bytes() int64 {
 
 // add inserts pairs, and lists the rows of the new ones in the memory of fresh. added is less than the number of rows
 // if the bitmaps would become too sparse.
-func (b *distinctBitmaps) add(groups []uint32, args []arrow.Array, spareWords int, fresh []int32) (_ []int32, added int) {
+func (b *distinctBitmaps) add(groups []uint32, args []arrow.Array, x *expr.Context, fresh []int32) (_ []int32, added int) {
 	b.numbers = b.values.Group(args, len(groups), b.numbers)
-	if b.values.Len() > BitmapValuesMax {
+	if b.values.Len() > expr.Threshold(x, BitmapValuesMax, 100) {
 		return fresh[:0], 0
 	}
+	spareWords := expr.Threshold(x, bitmapSpareWords, 8)
 	simd.Prefetch(b.groups, groups)
 	fresh = resize(fresh, len(groups))
 	n, numbers := 0, b.numbers[:len(groups)]
@@ -129,7 +130,7 @@ func (d *Distinct) updateBitmaps(groups []uint32, args []arrow.Array) error {
 	b := d.bitmaps
 	b.groups = grow(b.groups, d.groups)
 	var added int
-	d.fresh, added = b.add(groups, args, expr.Threshold(d.x, bitmapSpareWords, 8), d.fresh)
+	d.fresh, added = b.add(groups, args, d.x, d.fresh)
 	if err := d.updateFresh(groups, args); err != nil || added == len(groups) {
 		return err
 	}

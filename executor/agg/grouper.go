@@ -101,6 +101,7 @@ type keyColumn struct {
 	zeros   int        // see zeroBits
 	// cacheAfter is the number of rows after which a spellingCache starts; 0 means never.
 	cacheAfter int
+	cacheMax   int // the number of spellings at which it ends
 	// text makes the keys of coll for whole batches. It is nil unless useLocalKeys has found the column collated.
 	text *textbatch.Table
 }
@@ -179,6 +180,7 @@ func (g *Grouper) become(f form) {
 // newWordTable returns an empty table, which hashes from the start if direct indexing is disabled.
 func (g *Grouper) newWordTable() *wordTable {
 	t := newWordTable()
+	t.retryFrom = expr.Threshold(g.x, directRetryKeys, 16)
 	if !g.x.Enabled(optimization.DirectIndexing) {
 		t.settle()
 		t.recent = nil
@@ -234,7 +236,7 @@ func (c *keyColumn) useLocalKeys(x *expr.Context) {
 	}
 	c.text = textbatch.For(c.coll.(value.Collator))
 	if c.coll = value.Compact(c.coll.(value.Collator)); x.Enabled(optimization.Memoization) {
-		c.cacheAfter = expr.Threshold(x, column.BatchSize, 4)
+		c.cacheAfter, c.cacheMax = expr.Threshold(x, column.BatchSize, 4), expr.Threshold(x, spellingsMax, 64)
 	}
 }
 

@@ -46,13 +46,14 @@ func (g *Grouper) Index(cols []arrow.Array, rows int, stop func() error) ([]uint
 const indexPiece = 1 << 16
 
 func (g *Grouper) indexPieces(cols []arrow.Array, rows int, stop func() error) ([]uint32, error) {
-	if rows <= 2*indexPiece {
+	size := expr.Threshold(g.x, indexPiece, 8)
+	if rows <= 2*size {
 		return g.Group(cols, rows, nil), stop()
 	}
 	ids := make([]uint32, 0, rows)
-	piece, list := make([]arrow.Array, len(cols)), make([]int32, indexPiece)
-	for from := 0; from < rows; from += indexPiece {
-		list = list[:min(indexPiece, rows-from)]
+	piece, list := make([]arrow.Array, len(cols)), make([]int32, size)
+	for from := 0; from < rows; from += size {
+		list = list[:min(size, rows-from)]
 		for i := range list {
 			list[i] = int32(from + i)
 		}

@@ -206,7 +206,8 @@ func (g *Grouper) decodeForForm(cols []arrow.Array) []arrow.Array {
 		return ok
 	}
 	allCoded := !slices.ContainsFunc(cols, isPicked) && !slices.ContainsFunc(cols, isPlainString)
-	if g.named && (g.count == 0 && slices.ContainsFunc(cols, isPicked) || g.count <= internSwitchGroupsMax && allCoded) {
+	isSmall := g.count <= expr.Threshold(g.x, internSwitchGroupsMax, 64)
+	if g.named && (g.count == 0 && slices.ContainsFunc(cols, isPicked) || isSmall && allCoded) {
 		g.become(formNames)
 		g.reinsert()
 		return cols

@@ -28,14 +28,14 @@ func (s *spellingCache[T]) size() int64 { return s.spellings.size() + int64(8*ca
 // listed rows of a, or all if rows is nil.
 func (s *spellingCache[T]) apply(c *keyColumn, a arrow.Array, out []T, compute func(a arrow.Array, rows []int32, out []T) []T) []T {
 	s.rows += a.Len()
-	if _, plain := a.(*array.Binary); !plain || s.ended || c.cacheAfter == 0 || s.rows <= c.cacheAfter || a.Len() > spellingsMax {
+	if _, plain := a.(*array.Binary); !plain || s.ended || c.cacheAfter == 0 || s.rows <= c.cacheAfter || a.Len() > c.cacheMax {
 		return compute(a, nil, out)
 	}
 	if s.spellings == nil {
 		s.spellings = newStringInterner(keyColumn{ft: c.ft, kind: column.Bytes})
 	}
 	numbers := s.spellings.intern(a)
-	if s.spellings.count > spellingsMax || len(s.spellings.strings.Data) > spellingBytesMax {
+	if s.spellings.count > c.cacheMax || len(s.spellings.strings.Data) > spellingBytesMax {
 		*s = spellingCache[T]{ended: true}
 		return compute(a, nil, out)
 	}

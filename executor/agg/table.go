@@ -40,7 +40,8 @@ type wordTable struct {
 	recent   *recentKeys // nil: there are too many keys for it
 	rows     int         // that were looked for in recent
 	// retryAt is the number of keys at which direct indexing is tried again; 0 means never.
-	retryAt int
+	retryAt   int
+	retryFrom int // the least retryAt
 }
 
 // wordSlot is free where id is 0; else id-1 is the key's number.
@@ -50,7 +51,7 @@ type wordSlot struct {
 }
 
 func newWordTable() *wordTable {
-	return &wordTable{}
+	return &wordTable{retryFrom: directRetryKeys}
 }
 
 func (t *wordTable) size() int64 {
@@ -155,7 +156,7 @@ func (t *wordTable) insert(keys *batchKeys, next int, out []uint32, fresh []int3
 			return out, fresh
 		}
 		t.settle()
-		t.retryAt = max(t.retryAt, directRetryKeys)
+		t.retryAt = max(t.retryAt, t.retryFrom)
 	}
 	if keys.valid != nil {
 		return out, t.insertNullable(keys, uint32(next), out, fresh)
