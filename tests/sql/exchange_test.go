@@ -184,6 +184,9 @@ func testExchangedGroups(t *testing.T, conn *sql.Conn) {
 		require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}), query)
 		awaitPlan(t, conn, "EXPLAIN ANALYZE "+query, `HashAgg\S*\t\S+\t[1-9]\d*\tcop\[scree\]\t\t.*stores:\{`)
 	}
+	// A partial count omits a row if any argument is NULL, not only the first.
+	counts := []string{"SELECT COUNT(DISTINCT id, i) FROM l", "SELECT t, COUNT(DISTINCT id + 1, u) FROM l GROUP BY t ORDER BY t"}
+	require.Equal(t, answers(t, conn, atGateway, counts), answers(t, conn, exchanged, counts))
 }
 
 // testAnalyticalStages checks that each query has the answer of the gateway, and that the stores have run its operator.

@@ -161,7 +161,7 @@ func (pl *Planner) halves(n *logical.Aggregate, rows float64) (root, part *Aggre
 	known := map[string]*scalar.Column{}
 	partial := func(f *logical.AggFunc, tp tipb.ExprType, name string, ft *tipb.FieldType) *scalar.Expr {
 		c := &logical.AggFunc{Tp: tp, Name: name, Args: f.Args, Description: f.Description}
-		if tp == tipb.ExprType_Count && scalar.NotNull(f.Args[0].Type) {
+		if tp == tipb.ExprType_Count && !slices.ContainsFunc(f.Args, func(e *scalar.Expr) bool { return !scalar.NotNull(e.Type) }) {
 			c.Args = []*scalar.Expr{scalar.WithNotNull(scalar.IntConst(1))}
 		}
 		k := c.Key()
