@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/tests/lib/sqlgen"
@@ -19,6 +20,8 @@ type settings struct {
 	stores  engine.FastPaths
 	// variation applies if session has SizeThresholds. It has no effect with -ours.
 	variation optimization.Variation
+	// memory is the limit of the statement in bytes, or 0. Operators spill to stay below it, and may fail if they cannot.
+	memory int
 }
 
 // setConfig is the statement that applies the settings of the stores.
@@ -26,8 +29,12 @@ func (s settings) setConfig() string {
 	return "SET CONFIG tikv `storage.disabled-optimizations` = '" + s.stores.String() + "'"
 }
 
+func (s settings) setSession() string {
+	return fmt.Sprintf("SET scree_disabled_optimizations = '%s', tidb_mem_quota_query = %d", s.session, cmp.Or(s.memory, 1<<31))
+}
+
 func (f *fixture) apply(t *testing.T, s settings) {
-	s.on.mustExec(t, "SET scree_disabled_optimizations = '"+s.session.String()+"'")
+	s.on.mustExec(t, s.setSession())
 	optimization.Vary(s.variation)
 	for _, store := range f.stores {
 		store.DisableFastPaths(s.stores)
@@ -57,6 +64,9 @@ func (f *fixture) subset() settings {
 		}
 	}
 	s.stores = engine.FastPaths(f.random.Uint32()) & f.fastPaths
+	if f.random.IntN(3) == 0 {
+		s.memory = 32 << 10 << f.random.IntN(7)
+	}
 	return s
 }
 
@@ -83,9 +93,10 @@ func (f *fixture) compare(t *testing.T, s sqlgen.Statement) string {
 		f.nonEmpty++
 	}
 	for _, c := range list {
-		if diff := f.execute(t, c, s).diff(want); diff != "" {
-			return fmt.Sprintf("is corrected by disabling [%s]: %s\n%s;\nSET scree_disabled_optimizations = '%s'; -- remote: %t, %+v",
-				f.suspects(t, c, s, want), diff, c.setConfig(), c.session, c.on == f.remote, c.variation)
+		got := f.execute(t, c, s)
+		if diff := got.diff(want); diff != "" && (c.memory == 0 || got.code() != value.CodeMemoryQuota) {
+			return fmt.Sprintf("is corrected by disabling [%s]: %s\n%s;\n%s; -- remote: %t, %+v",
+				f.suspects(t, c, s, want), diff, c.setConfig(), c.setSession(), c.on == f.remote, c.variation)
 		}
 	}
 	if f.oracle != nil && !s.NoOracle {
@@ -111,10 +122,10 @@ func (f *fixture) suspects(t *testing.T, c settings, s sqlgen.Statement, want re
 		}
 	}
 	for _, id := range f.optimizations {
-		try(id.String(), settings{c.on, c.session.With(id), c.stores, c.variation})
+		try(id.String(), settings{c.on, c.session.With(id), c.stores, c.variation, c.memory})
 	}
 	for p := engine.FastPaths(1); p <= engine.AllFastPaths; p <<= 1 {
-		try(p.String(), settings{c.on, c.session, c.stores | p&f.fastPaths, c.variation})
+		try(p.String(), settings{c.on, c.session, c.stores | p&f.fastPaths, c.variation, c.memory})
 	}
 	return strings.Join(names, " ")
 }

@@ -95,14 +95,14 @@ func open(t *testing.T, dsn string) *sql.DB {
 // begin starts a seed in a new database with the given tables.
 func (f *fixture) begin(t *testing.T, seed uint64, tables []sqlgen.Table) {
 	f.random, f.failed = rand.New(rand.NewPCG(seed, 2)), 0
-	f.apply(t, settings{on: f.local})
 	f.execEverywhere(t, "DROP DATABASE IF EXISTS differential", "CREATE DATABASE differential COLLATE utf8mb4_bin", "USE differential")
 	f.execEverywhere(t, sqlgen.Load(tables)...)
 	f.remote.mustExec(t, "USE differential")
 }
 
-// execEverywhere runs statements in Scree and in the oracle.
+// execEverywhere runs statements in Scree and in the oracle. Scree runs them with lowered thresholds.
 func (f *fixture) execEverywhere(t *testing.T, list ...string) {
+	f.apply(t, f.lowered(f.local))
 	f.local.mustExec(t, list...)
 	if f.oracle != nil {
 		f.oracle.mustExec(t, list...)

@@ -11,13 +11,13 @@ import (
 )
 
 var (
-	schemas   = flag.Int("schemas", 12, "generated schemas per seed")
+	schemas   = flag.Int("schemas", 20, "generated schemas per seed")
 	tableRows = flag.Int("rows", 300, "rows in the largest table of a generated schema")
 	verbose   = flag.Bool("print", false, "log the statements that create and change generated schemas")
 )
 
 const (
-	queriesPerSchema = 48
+	queriesPerSchema = 30
 	queriesPerChange = 6
 )
 

@@ -57,10 +57,10 @@ func reportConstants(w io.Writer, files []*sourceFile) {
 	fmt.Fprintf(w, "%d of %d conditions on constants had both outcomes\n", crossed, all)
 }
 
-// numericConstants lists the untyped constants of a file that have a value of their own, unlike the members of an enumeration.
+// numericConstants lists the untyped top-level constants of a file that have a value of their own, unlike the members of an enumeration.
 func numericConstants(file *ast.File) (names []string) {
-	ast.Inspect(file, func(n ast.Node) bool {
-		if d, ok := n.(*ast.GenDecl); ok && d.Tok == token.CONST {
+	for _, d := range file.Decls {
+		if d, ok := d.(*ast.GenDecl); ok && d.Tok == token.CONST {
 			for _, spec := range d.Specs {
 				if v := spec.(*ast.ValueSpec); v.Type == nil && len(v.Values) > 0 && nameOf(v.Values[0]) != "iota" {
 					for _, name := range v.Names {
@@ -69,8 +69,7 @@ func numericConstants(file *ast.File) (names []string) {
 				}
 			}
 		}
-		return true
-	})
+	}
 	return names
 }
 

@@ -29,11 +29,17 @@ func (g *Generator) aggregate(from source, over string) value {
 			return count("COUNT(DISTINCT %s)", scope(repeat(pick(g, 1, 1, 1, 2, 3, 7), func() value { return g.sortable(s) })))
 		}
 	case 5, 6, 7:
-		if v.class != other {
-			return v.grouped().with("%s(%s)%s", pick(g, "MIN", "MAX"), v, over)
+		extreme := v.grouped().with("%s(%s)%s", pick(g, "MIN", "MAX"), v, over)
+		if v.class == other { // an ENUM becomes text
+			return opaque("CAST(%s AS BINARY)", extreme)
 		}
+		return extreme
 	case 8:
-		return total("%s(%s)%s", pick(g, "BIT_AND", "BIT_OR", "BIT_XOR"), g.column(s, func(v value) bool { return v.class == integer }), over)
+		name := pick(g, "BIT_AND", "BIT_OR", "BIT_XOR")
+		if v = g.column(s, value.isString); v.isString() && !v.representative && over == "" && g.oneIn(3) {
+			return opaque("HEX(%s(CAST(LEFT(HEX(%s), 3) AS BINARY(3))))", name, v)
+		}
+		return total("%s(%s)%s", name, g.column(s, func(v value) bool { return v.class == integer }), over)
 	case 9:
 		return rounded(fmt.Sprintf("%s(%s)%s", pick(g, "VAR_POP", "VAR_SAMP", "STDDEV_POP", "STDDEV_SAMP"), small, over))
 	case 10:
@@ -76,7 +82,7 @@ func (g *Generator) analytical(from source, over string) value {
 	case 0:
 		return rounded(fmt.Sprintf("%s(%s, %s)%s", pick(g, "COVAR_POP", "COVAR_SAMP", "REGR_AVGX", "REGR_AVGY", "REGR_COUNT"), x, y, over))
 	case 1:
-		return rounded(fmt.Sprintf("%s(%s, %s)%s", pick(g, "CORR", "REGR_R2"), x, y, over))
+		return rounded(fmt.Sprintf("%s(%s, %s)%s", pick(g, "CORR", "REGR_R2", "REGR_SLOPE", "REGR_INTERCEPT"), x, y, over))
 	case 2:
 		v = g.column(s, func(v value) bool { return v.isNumber() || v.class == date || v.class == duration })
 		return v.grouped().with("QUANTILE_CONT(%s, %s)%s", v, fraction, over)
@@ -86,7 +92,7 @@ func (g *Generator) analytical(from source, over string) value {
 		return v.grouped().with("%s(%s, %s)%s", pick(g, "MIN_BY", "MAX_BY"), v, g.column(s, value.isSortable), over)
 	case 5:
 		if over == "" {
-			return count("APPROX_COUNT_DISTINCT(%s)", v)
+			return count("APPROX_COUNT_DISTINCT(%s)", pick(g, v, from.key[0]))
 		}
 	case 6:
 		if from.rows <= 1000 { // the estimate is exact
@@ -149,13 +155,14 @@ func (g *Generator) window(from source, partition string) value {
 }
 
 func (g *Generator) frame(offset func(int) string) string {
-	some := func(direction string) string { return offset(pick(g, 0, 1, 2, 5, 20, 100)) + direction }
-	before, after := pick(g, "UNBOUNDED PRECEDING", some(" PRECEDING"), some(" PRECEDING"), "CURRENT ROW"), some(" FOLLOWING")
+	a, b := pick(g, 0, 1, 2, 5, 20, 100), pick(g, 0, 1, 2, 5, 20, 100)
+	near, far := offset(min(a, b)), offset(max(a, b))
 	switch g.r.IntN(8) {
 	case 0:
-		return "BETWEEN " + some(" PRECEDING") + " AND " + some(" PRECEDING")
+		return "BETWEEN " + far + " PRECEDING AND " + near + " PRECEDING"
 	case 1:
-		return "BETWEEN " + after + " AND " + pick(g, some(" FOLLOWING"), "UNBOUNDED FOLLOWING")
+		return "BETWEEN " + near + " FOLLOWING AND " + pick(g, far, "UNBOUNDED") + " FOLLOWING"
 	}
+	before, after := pick(g, "UNBOUNDED PRECEDING", offset(a)+" PRECEDING", offset(a)+" PRECEDING", "CURRENT ROW"), offset(b)+" FOLLOWING"
 	return "BETWEEN " + before + " AND " + pick(g, "CURRENT ROW", "CURRENT ROW", after, "UNBOUNDED FOLLOWING")
 }

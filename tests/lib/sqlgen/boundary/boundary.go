@@ -1,6 +1,9 @@
 // Package boundary generates schemas whose values lie at the boundaries where the executor changes its representation, and
 // queries over them. A table has a few hundred rows, because many small schemas find more faults than a few large ones.
 //
+// Each schema and each query uses a random subset of the features (swarm testing). A fault that needs eight columns of one kind
+// would otherwise be too rare.
+//
 // All tables of a schema have the same columns and draw from the same values, so that joins match. The result of every query is
 // deterministic up to its sqlgen.Match values. A session must use the collation utf8mb4_bin and a large group_concat_max_len.
 package boundary
@@ -21,9 +24,12 @@ type Generator struct {
 	columns []*column // without id
 	tables  []*table  // from the largest to the smallest
 	added   int       // columns, including the dropped ones
+	theme   theme
 
 	// These describe the statement that is being generated.
 	aliases    int
+	focus      []*column  // the columns that it may use
+	derives    int        // one of so many tables is a derived one
 	parameters [][]string // the literals that each placeholder may get; nil if the statement is not prepared
 	extension  bool       // it uses something that MySQL lacks
 	mayFail    bool
@@ -32,6 +38,7 @@ type Generator struct {
 // New returns the generator of a seed. The largest table has the given number of rows.
 func New(seed uint64, rows int) *Generator {
 	g := &Generator{r: rand.New(rand.NewPCG(seed, 3))}
+	g.theme = g.drawTheme(seed, rows)
 	g.drawSchema(rows)
 	return g
 }
@@ -42,6 +49,7 @@ const executions = 4
 // Statement generates a query. It may be prepared, or follow a change in its transaction.
 func (g *Generator) Statement() sqlgen.Statement {
 	g.aliases, g.parameters, g.extension, g.mayFail = 0, nil, false, false
+	g.focus, g.derives = g.drawFocus(), pick(g, 1, 2, 4, 100)
 	if g.oneIn(5) {
 		g.parameters = [][]string{}
 	}
@@ -56,6 +64,17 @@ func (g *Generator) Statement() sqlgen.Statement {
 		s.Change = g.rowChange(pick(g, g.tables...))
 	}
 	return s
+}
+
+// drawFocus returns some or all of the columns, often of one kind.
+func (g *Generator) drawFocus() []*column {
+	unwanted := pick(g, func(*column) bool { return false }, func(c *column) bool { return !c.narrow },
+		func(c *column) bool { return c.class != text })
+	columns := slices.DeleteFunc(slices.Clone(g.columns), unwanted)
+	if len(columns) == 0 || g.oneIn(4) {
+		columns = g.columns
+	}
+	return sample(g, columns, pick(g, 1, 2, 4, 16, 16))
 }
 
 // parameter returns one of the literals, or a placeholder for all of them.

@@ -16,6 +16,7 @@ type value struct {
 	origin *column
 	// representative is set if it stands for a group of equal values, such as 'a' and 'A'. Functions of it are not deterministic.
 	representative bool
+	identifies     bool // it is derived from the key of a table
 }
 
 func (v value) String() string { return v.text }
@@ -169,6 +170,9 @@ func (g *Generator) arithmetic(v value, s scope) value {
 		w = v
 	}
 	v.origin = nil
+	if g.oneIn(12) {
+		return count("(%s %% 5 BETWEEN %s AND %s + 3)", v, w, w)
+	}
 	if !v.small || v.unsigned {
 		return pick(g, v.with("(%s %% %d)", v, pick(g, 2, 7, 256)), v.with("ROUND(%s, %d)", v, pick(g, 0, 1)), count("SIGN(%s)", v),
 			total("(CAST(%s AS DECIMAL(60,4)) + %s)", v, w), v.with("FLOOR(%s)", v))
@@ -264,8 +268,8 @@ func (g *Generator) predicate(s scope, depth int) string {
 // counterpart returns a column of s that can be compared with v. It is usually of the same origin.
 func (g *Generator) counterpart(v value, s scope) (value, bool) {
 	s = s.filter(func(w value) bool {
-		if v.isExact() {
-			return w.isExact()
+		if v.isNumber() {
+			return v.isExact() && w.isExact() || v.isSmall() && w.isSmall()
 		}
 		return w.class == v.class && w.collation == v.collation && w.isSortable() && (v.class != other || w.origin == v.origin)
 	})

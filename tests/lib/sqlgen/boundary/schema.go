@@ -25,27 +25,51 @@ type table struct {
 	nextID int
 }
 
-// drawSchema draws up to 16 columns. Often most of them are of one or two families, so that a wide key is all narrow.
-func (g *Generator) drawSchema(rows int) {
-	families := typeFamilies
-	if g.oneIn(2) {
-		families = slices.Concat(typeFamilies, slices.Repeat(sample(g, typeFamilies[:4], 2), 12))
+const permanentColumns = 3
+
+// theme is the subset of the features from which most columns of a schema are drawn.
+type theme struct {
+	families      []func(*Generator, int) columnType
+	collations    []string
+	cardinalities []int
+	nullShares    []float64
+}
+
+// mostly returns a list from which a few of the elements are drawn nearly always.
+func mostly[T any](all []T, few ...T) []T {
+	return slices.Concat(all, slices.Repeat(few, 5*len(all)/len(few)))
+}
+
+// drawTheme cycles through families and collations, so that any 20 consecutive seeds have each combination.
+func (g *Generator) drawTheme(seed uint64, rows int) theme {
+	families := [][]func(*Generator, int) columnType{typeFamilies[:2], typeFamilies, typeFamilies[:3], sample(g, typeFamilies, 3)}
+	usual := [][]string{{"utf8mb4_bin"}, {"utf8mb4_0900_ai_ci"}, {"binary", "utf8mb4_0900_bin"}, {pick(g, collations...)}, collations}
+	cardinalities := []int{1, 2, 3, 3, 6, 6, 20, 70, rows / 2, 2 * rows}
+	return theme{
+		families:      mostly(typeFamilies, families[seed%4]...),
+		collations:    mostly(collations, usual[seed%5]...),
+		cardinalities: mostly(cardinalities, sample(g, cardinalities, 4)...),
+		nullShares:    mostly([]float64{0, 0.02, 0.15, 0.6}, pick(g, 0, 0, 0.02, 0.15)),
 	}
+}
+
+// drawSchema draws up to 16 columns. The first ones have the first three families, and are never dropped.
+func (g *Generator) drawSchema(rows int) {
 	for i := range g.between(10, 16) {
-		family := pick(g, families...)
-		if i < 5 {
+		family := pick(g, g.theme.families...)
+		if i < permanentColumns {
 			family = typeFamilies[i]
 		}
-		g.columns = append(g.columns, g.drawColumn(family, rows))
+		g.columns = append(g.columns, g.drawColumn(family))
 	}
 	for i, size := range []int{rows, g.between(12, 60), g.between(1, 6)} {
 		g.tables = append(g.tables, g.drawTable([]string{"large", "medium", "tiny"}[i], size))
 	}
 }
 
-func (g *Generator) drawColumn(family func(*Generator, int) columnType, rows int) *column {
+func (g *Generator) drawColumn(family func(*Generator, int) columnType) *column {
 	g.added++
-	c := &column{name: "v" + strconv.Itoa(g.added), columnType: family(g, pick(g, 1, 2, 3, 3, 6, 6, 20, 70, rows/2, 2*rows))}
+	c := &column{name: "v" + strconv.Itoa(g.added), columnType: family(g, pick(g, g.theme.cardinalities...))}
 	turn := pick(g, 0.05, 0.5, 0.9)
 	after := func(before float64) func(float64) float64 {
 		return func(at float64) float64 {
@@ -61,7 +85,7 @@ func (g *Generator) drawColumn(family func(*Generator, int) columnType, rows int
 		func(float64) float64 { return g.r.Float64() * g.r.Float64() * g.r.Float64() },
 		func(at float64) float64 { return after(0)(1 - at) }, after(0), after(0.4))
 	c.position, c.notNull = values, g.oneIn(3)
-	if nulls := pick(g, 0, 0.02, 0.15, 0.6); !c.notNull {
+	if nulls := pick(g, g.theme.nullShares...); !c.notNull {
 		from := pick(g, 0, 0, turn)
 		c.position = func(at float64) float64 {
 			if at >= from && g.r.Float64() < nulls {
@@ -94,9 +118,7 @@ func (g *Generator) drawTable(name string, rows int) *table {
 	for _, c := range g.columns {
 		t.Columns = append(t.Columns, sqlgen.Column{Name: c.name, Type: c.definition()})
 	}
-	for id := range rows {
-		t.Rows = append(t.Rows, g.row(id, float64(id)/float64(rows)))
-	}
+	t.Rows = g.drawRows(rows)
 	keys := func(n int) (names []string) {
 		for _, c := range sample(g, g.columns, n) {
 			if !c.unindexed {
@@ -121,6 +143,29 @@ func (g *Generator) drawTable(name string, rows int) *table {
 		}
 	}
 	return t
+}
+
+// drawRows returns rows of which some copy an earlier one, except in at most one column. Keys that are nearly equal show whether
+// a table of keys loses a bit.
+func (g *Generator) drawRows(n int) (rows [][]string) {
+	copies := pick(g, 0, 0.1, 0.3, 0.6)
+	for id := range n {
+		row := g.row(id, float64(id)/float64(n))
+		earlier := rows[max(id-pick(g, 1, n), 0):]
+		if len(g.tables) > 0 { // let wide keys match in joins
+			earlier, copies = g.tables[0].Rows, 0.6
+		}
+		if len(earlier) > 0 && g.r.Float64() < copies {
+			differing := g.between(1, len(g.columns))
+			for i, literal := range pick(g, earlier...) {
+				if i > 0 && i != differing {
+					row[i] = literal
+				}
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 func (g *Generator) row(id int, at float64) []string {
@@ -169,14 +214,14 @@ func (g *Generator) Changes() (list []string) {
 	at := g.r.IntN(len(g.columns))
 	switch c, kind := g.columns[at], g.r.IntN(12); {
 	case kind == 0:
-		c = g.drawColumn(pick(g, typeFamilies...), g.tables[0].rows)
+		c = g.drawColumn(pick(g, typeFamilies...))
 		c.notNull = c.notNull && !c.unindexed
 		g.columns = append(g.columns, c)
 		if c.unindexed {
 			return alter("ADD " + c.name + " " + c.definition())
 		}
 		return alter("ADD " + c.name + " " + c.definition() + " DEFAULT " + pick(g, c.domain...))
-	case kind == 1 && !c.fixed && at >= 5:
+	case kind == 1 && !c.fixed && at >= permanentColumns:
 		g.columns = slices.Delete(g.columns, at, at+1)
 		return alter("DROP " + c.name)
 	case kind == 2 && !c.fixed:
@@ -184,6 +229,9 @@ func (g *Generator) Changes() (list []string) {
 			"DECIMAL(18,", "DECIMAL(24,", "DECIMAL(38,", "DECIMAL(42,", "utf8mb4_general_ci", "utf8mb4_bin").Replace(c.sql)
 		c.collation, c.notNull = strings.ReplaceAll(c.collation, "utf8mb4_general_ci", "utf8mb4_bin"), false
 		return alter("MODIFY " + c.name + " " + c.definition())
+	case kind == 4 && !c.unindexed:
+		c.fixed = true
+		return alter("ADD KEY (" + c.name + pick(g, "", " DESC") + ")")
 	case kind == 3:
 		return []string{sqlgen.Analyze(g.Tables())}
 	}

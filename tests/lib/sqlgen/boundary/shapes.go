@@ -18,7 +18,10 @@ var shapes = []shape{
 	{"distinct", (*Generator).distinctRows}, {"rollup", (*Generator).rollup}, {"set operation", (*Generator).setOperation},
 	{"rows", (*Generator).plainRows}, {"rows", (*Generator).plainRows}, {"order", (*Generator).orderedRows},
 	{"order", (*Generator).orderedRows}, {"windows", (*Generator).windows}, {"windows", (*Generator).windows},
+	{"wide key", (*Generator).wideKey}, {"wide key", (*Generator).wideKey}, {"wide key", (*Generator).wideKey},
+	{"fan-out", (*Generator).fanOut}, {"fan-out", (*Generator).fanOut}, {"fan-out", (*Generator).fanOut},
 	{"top of each partition", (*Generator).topOfPartitions}, {"overflow", (*Generator).overflow},
+	{"long values", (*Generator).longValues},
 }
 
 // limitedFrom returns a source whose rows can be returned one by one.
@@ -77,6 +80,40 @@ func (g *Generator) grouping() query {
 	return q
 }
 
+// wideKey groups or joins tables by many of their columns.
+func (g *Generator) wideKey() query {
+	g.focus = slices.DeleteFunc(slices.Clone(g.columns), func(c *column) bool { return !c.narrow })
+	if len(g.focus) < 5 || g.oneIn(4) {
+		g.focus = g.columns
+	}
+	l, r := g.scan(g.tables[0]), g.scan(g.tables[1])
+	left, right := g.pairs(l.cols, r.cols, g.between(min(len(g.focus), 3), min(len(g.focus), 12)))
+	if g.oneIn(3) {
+		return g.keyed(nil, l, fmt.Sprintf(" WHERE (%s) IN (SELECT %s FROM %s)", left, right, r.sql))
+	}
+	return g.project(append(allGrouped(left), count("COUNT(*)")), l, " GROUP BY "+positions(len(left)))
+}
+
+// fanOut reads the columns of a few computed rows, which a join has repeated. Operators then see references instead of values.
+func (g *Generator) fanOut() query {
+	if texts := slices.DeleteFunc(slices.Clone(g.columns), func(c *column) bool { return c.class != text }); len(texts) > 0 {
+		g.focus = sample(g, texts, 2)
+	}
+	g.derives = 1
+	few, many := g.leaf(6), g.scan(g.tableOf(60))
+	s := g.join(few, many)
+	if g.oneIn(2) {
+		s.sql = few.sql + pick(g, " CROSS JOIN ", " LEFT JOIN ") + many.sql + " ON TRUE"
+	}
+	if !g.oneIn(4) {
+		s.cols = few.cols
+	}
+	if g.oneIn(2) {
+		return g.groups(s, g.keys(s.cols, g.between(1, 2)))
+	}
+	return g.project(repeat(4, func() value { return total("SUM(%s)", g.predicate(s.cols, 0)) }), s, "")
+}
+
 // totals has no keys. It may count the rows that satisfy conditions.
 func (g *Generator) totals() query {
 	s := g.from()
@@ -97,6 +134,9 @@ func (g *Generator) distinctRows() query {
 func (g *Generator) rollup() query {
 	s := g.limitedFrom()
 	keys := scope(sample(g, s.cols.filter(func(v value) bool { return v.class < other }), g.between(1, 4)))
+	if len(keys) == 0 {
+		keys = s.key[:1]
+	}
 	list := slices.Concat(allGrouped(keys), g.aggregates(s), scope{count("GROUPING(%s)", keys[0])})
 	return g.project(list, s, g.where(s)+" GROUP BY "+keys.String()+" WITH ROLLUP")
 }
@@ -105,6 +145,9 @@ func (g *Generator) setOperation() query {
 	l, r := g.limitedFrom(), g.limitedFrom()
 	left, right := g.pairs(l.cols, r.cols, g.keyCount())
 	q := g.project(allGrouped(left), l, g.where(l))
+	for i, v := range right {
+		q.cols[i].class = max(q.cols[i].class, v.class) // a DOUBLE on either side
+	}
 	q.sql += pick(g, " UNION ALL ", " UNION ", " INTERSECT ", " EXCEPT ", " INTERSECT ALL ", " EXCEPT ALL ") +
 		g.project(right, r, g.where(r)).sql
 	return q
@@ -171,4 +214,23 @@ func (g *Generator) overflow() query {
 		return g.project(scope{total("MIN(%s)", v), total("COUNT(DISTINCT %s)", v)}, s, where)
 	}
 	return g.keyed(scope{v}, s, where)
+}
+
+// longValues computes strings of which a batch exceeds the byte limits of operators, and groups, sorts or joins them.
+func (g *Generator) longValues() query {
+	t := g.scan(g.tableOf(60))
+	long := opaque("REPEAT(CAST(CONCAT('x', %s) AS BINARY), %d)", t.key[0].with("%s %% 23", t.key[0]), pick(g, 300, 3000, 15_000))
+	s := g.derived(g.keyed(scope{long, g.sortable(t.cols)}, t, pick(g, "", " LIMIT 1000")))
+	if g.oneIn(2) {
+		s = g.join(s, g.scan(g.tables[2]))
+	}
+	digest := count("CRC32(%s)", s.cols[1])
+	switch g.r.IntN(3) {
+	case 0:
+		s = g.derived(g.project(scope{s.cols[1], count("COUNT(*)")}, s, " GROUP BY 1"))
+		return g.project(scope{count("CRC32(%s)", s.cols[0]), s.cols[1]}, s, "")
+	case 1:
+		return g.project(scope{count("CRC32(MAX(%s))", s.cols[1]), count("COUNT(DISTINCT %s)", s.cols[1])}, s, "")
+	}
+	return g.keyed(scope{digest, count("CRC32(LAG(%s) OVER (ORDER BY %s))", s.cols[1], g.totalOrder(s, 0))}, s, "")
 }

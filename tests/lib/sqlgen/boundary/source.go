@@ -32,9 +32,10 @@ type query struct {
 func (g *Generator) scan(t *table) source {
 	a := g.alias()
 	id := count("%s.id", a)
+	id.identifies = true
 	id.domain = repeat(8, func() string { return strconv.Itoa(g.r.IntN(t.rows)) })
 	s := source{sql: t.Name + " " + a + pick(g, "", "", " USE INDEX ()"), cols: scope{id}, key: scope{id}, rows: t.nextID, aliases: []string{a}}
-	for _, c := range g.columns {
+	for _, c := range g.focus {
 		s.cols = append(s.cols, value{columnType: c.columnType, text: a + "." + c.name, origin: c})
 	}
 	return s
@@ -79,8 +80,11 @@ func (g *Generator) tableOf(rows int) *table {
 // leaf returns a table or a derived table of about the given size at most.
 func (g *Generator) leaf(rows int) source {
 	s := g.scan(g.tableOf(rows))
-	switch g.r.IntN(12) {
-	case 0:
+	if !g.oneIn(g.derives) {
+		return s
+	}
+	switch g.r.IntN(7) {
+	case 0, 5:
 		s = g.singleRows(s)
 	case 1:
 		where := " WHERE " + s.key[0].text + " = " + g.literal(s.key[0])
@@ -91,9 +95,6 @@ func (g *Generator) leaf(rows int) source {
 	case 3:
 		order := fmt.Sprintf(" ORDER BY %s LIMIT %d", g.totalOrder(s, 1), pick(g, 1, 3, 40))
 		s = g.derived(g.keyed(sample(g, s.cols[1:], 5), s, order))
-	case 4:
-	default:
-		return s
 	}
 	computed := scope(sample(g, s.cols, 4))
 	for i, v := range computed {
@@ -148,7 +149,7 @@ func (g *Generator) join(l, r source) source {
 }
 
 // keyCount is the number of columns in a key: usually few, and up to 12.
-func (g *Generator) keyCount() int { return pick(g, 1, 1, 2, g.between(2, 5), g.between(5, 12)) }
+func (g *Generator) keyCount() int { return pick(g, 1, 2, g.between(1, 12), g.between(1, 12)) }
 
 // pairs returns up to n columns of l, each with a column of r that it can be compared with. There is at least one pair.
 func (g *Generator) pairs(l, r scope, n int) (left, right scope) {
@@ -180,17 +181,14 @@ func (g *Generator) joinCondition(l, r source) string {
 	return "(" + strings.Join(terms, connective) + ")"
 }
 
-// keys returns about n sortable values. They are often all narrow or all strings, because tables of keys specialize for those.
+// keys returns up to n sortable values. The key of a table is rarely among them, because it would make all rows differ.
 func (g *Generator) keys(s scope, n int) scope {
-	narrow := func(v value) bool {
-		return v.class == integer && v.small || v.isString() && len(v.domain[len(v.domain)-1]) <= 3
-	}
-	if some := s.filter(pick(g, value.isSortable, value.isSortable, narrow, value.isString)); len(some) > 0 {
-		s = some
+	if others := s.filter(func(v value) bool { return !v.identifies }); len(others) > 0 && !g.oneIn(6) {
+		s = others
 	}
 	list := scope(sample(g, s, n))
 	for i, v := range list {
-		if !v.isSortable() || !v.representative && g.oneIn(3*n) {
+		if !v.isSortable() || !v.representative && g.oneIn(4*len(list)) {
 			list[i] = g.function(v, s)
 		}
 	}
@@ -217,6 +215,8 @@ func (g *Generator) subqueryPredicate(outer source) string {
 	left, right := g.pairs(outer.cols, inner.cols, pick(g, 1, 1, 2, 3, 9))
 	switch kind := g.r.IntN(6); {
 	case outer.rows > 100 || kind < 2:
+	case kind == 2:
+		filter += " AND " + g.joinCondition(outer, inner)
 	case kind < 5:
 		return fmt.Sprintf("%sEXISTS (SELECT 1 FROM %s WHERE %s AND %s)", not, inner.sql, g.joinCondition(outer, inner), filter)
 	default:

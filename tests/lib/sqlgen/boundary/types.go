@@ -33,13 +33,15 @@ type columnType struct {
 	// small is set if all numbers are within ±1000, so that arithmetic neither overflows nor loses digits.
 	small    bool
 	unsigned bool
+	// narrow is set if each value needs about a byte.
+	narrow bool
 	// unindexed types cannot be a key without a prefix length.
 	unindexed bool
 }
 
 // typeFamilies generate a type with about n values.
 var typeFamilies = []func(g *Generator, n int) columnType{
-	(*Generator).smallIntegers, (*Generator).integers, (*Generator).flags, (*Generator).strings,
+	(*Generator).smallIntegers, (*Generator).flags, (*Generator).strings, (*Generator).integers,
 	(*Generator).decimals, (*Generator).dates, (*Generator).strings, (*Generator).integers,
 	(*Generator).doubles, (*Generator).durations, (*Generator).enumerations, (*Generator).documents,
 }
@@ -55,7 +57,7 @@ func distinct(n int, next func(i int) string) (list []string) {
 }
 
 func (g *Generator) smallIntegers(n int) columnType {
-	t := columnType{sql: pick(g, "SMALLINT", "INT", "BIGINT"), class: integer, small: true}
+	t := columnType{sql: pick(g, "SMALLINT", "INT", "BIGINT"), class: integer, small: true, narrow: n <= 100}
 	low := pick(g, 0, 1, -3, -100)
 	if n <= 100 && g.oneIn(2) {
 		t.sql = "TINYINT"
@@ -137,8 +139,9 @@ func stringType(collation, textType, binaryType string) columnType {
 
 // flags are strings of exactly one byte.
 func (g *Generator) flags(n int) columnType {
-	t := stringType(pick(g, collations...), pick(g, "CHAR(1)", "VARCHAR(1)", "VARCHAR(10)"), pick(g, "BINARY(1)", "VARBINARY(4)"))
-	letters := pick(g, "NYAFORbcdefghijk", "aAbBcCyYnN", "0123456789")
+	t := stringType(pick(g, g.theme.collations...), pick(g, "CHAR(1)", "VARCHAR(1)", "VARCHAR(10)"), pick(g, "BINARY(1)", "VARBINARY(4)"))
+	letters := pick(g, "NYAFORbcdefghijk", "aAbBcCyYnN", "0123456789", "abcdefghijklmnopqrstuvwxyz")
+	t.narrow = true
 	t.domain = distinct(min(max(n, 2), len(letters)), func(i int) string { return "'" + letters[i:i+1] + "'" })
 	return t
 }
@@ -151,7 +154,7 @@ var alphabets = []string{"ab", "abcdefghijklmnopqrstuvwxyz", "aAbBcC", "ab c_%0"
 
 // strings have lengths around one of inlineLengths, shorter ones first. They may share a prefix or end with spaces.
 func (g *Generator) strings(n int) columnType {
-	collation, length, alphabet := pick(g, collations...), pick(g, inlineLengths...), []rune(pick(g, alphabets...))
+	collation, length, alphabet := pick(g, g.theme.collations...), pick(g, inlineLengths...), []rune(pick(g, alphabets...))
 	if strings.HasPrefix(collation, "latin1") {
 		alphabet = []rune(pick(g, alphabets[:5]...))
 	}
