@@ -51,6 +51,7 @@ PUBLISH   = -publish docs/reference/performance.md -section
 # The tests of tests/judge whose oracle is MySQL 8.4.
 OF_MODE   = TestSources|TestVariablesOfLoadData|TestMySQLMode
 COVER     = $(GO) test -count 1 -timeout 1h -coverpkg ./sql-gateway/planner/bind,./sql-gateway/planner/scalar,./sql-gateway/exec/...,./sql-gateway/session -coverprofile
+COVERED   = $(CURDIR)/bin/differential.test -test.timeout 2h -test.coverprofile $(CURDIR)/bin
 SIMARGS   = -args -first $(FIRST) -seeds $(SEEDS) $(if $(SEED),-seed $(SEED))
 
 export CGO_ENABLED ?= 0
@@ -60,7 +61,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb duckdb-driver tpcds debian
+.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb duckdb-driver tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -153,6 +154,13 @@ sim-txn: ## whole clusters with transactions in a seeded simulation, with the sa
 differential: ## generated statements with and without optimizations: make differential SEEDS=20 STATEMENTS=2000, or SEED=7; JUDGE adds MySQL
 	$(GO) test -count 1 -timeout 24h -v ./tests/differential -args -first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) \
 		-statements $(STATEMENTS) -judge '$(JUDGE)'
+
+coverage: ## the share of the executor, coprocessor and columnar store that compared queries reach, which must be 90 %; about 5 minutes
+	mkdir -p bin
+	$(GO) test -c -covermode count -coverpkg ./executor/...,./coprocessor,./storage/columnar/... -o bin/differential.test ./tests/differential
+	cd tests/differential && $(COVERED)/small.cover -seeds 5 -expressions 2000 -plugins
+	cd tests/differential && $(COVERED)/large.cover -test.run GeneratedSchemas -schemas 4 -rows 12000
+	$(GO) run ./tests/cmd/coverage -min 90 -functions 40 -constants bin/small.cover bin/large.cover
 
 contexts: build ## scripts and generated statements in every context and layout: make contexts SEEDS=20, or SEED=7
 	$(BINARY) $(GO) test -count 1 -timeout 24h -v ./tests/contexts -args -all -statements 100 \

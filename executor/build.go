@@ -60,7 +60,7 @@ func (b *builder) build(e *tipb.Executor, need neededColumns) (Operator, error) 
 		if p, ok := op.(Prunable); ok && need.some {
 			p.Prune(need.needs)
 		}
-		return CheckLifetimes(b.env.Stats.observe(e, op)), nil
+		return checkLifetimes(b.env.Stats.observe(e, op)), nil
 	}
 	inputs, err := b.buildInputs(e, need)
 	if err != nil {
@@ -76,7 +76,7 @@ func (b *builder) build(e *tipb.Executor, need neededColumns) (Operator, error) 
 	if j, ok := op.(*hashJoin); ok {
 		j.output.need = need
 	}
-	return CheckLifetimes(b.env.Stats.observe(e, op)), nil
+	return checkLifetimes(b.env.Stats.observe(e, op)), nil
 }
 
 func (b *builder) buildInputs(e *tipb.Executor, need neededColumns) ([]Operator, error) {

@@ -10,9 +10,9 @@ import (
 	"github.com/scree-db/scree/internal/invariants"
 )
 
-// CheckLifetimes enforces the lifetime rule of column.Batch for op and its consumer, if invariants are enabled. Otherwise it
-// returns op. Build calls it for every operator.
-func CheckLifetimes(op Operator) Operator {
+// checkLifetimes enforces the lifetime rule of column.Batch for op and its consumer, if invariants are enabled. Otherwise it
+// returns op.
+func checkLifetimes(op Operator) Operator {
 	guard := lifetime.NewGuard()
 	if guard == nil {
 		return op

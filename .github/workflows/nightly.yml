@@ -17,6 +17,7 @@ jobs:
           - sim SEEDS=500 TESTS=.
           - sim-txn SEEDS=2000
           - differential SEEDS=50
+          - coverage
           - contexts SEEDS=8 # each eight seeds have another configuration; see tests/lib/deployment
           - contexts SEEDS=8 FIRST=9
           - contexts SEEDS=8 FIRST=17

@@ -7,8 +7,8 @@ import (
 )
 
 // RowView builds arrays that hold a single non-NULL row. It returns the same array again while the row stays at the same address,
-// so a producer of one-row batches that reuses its buffers does not allocate. Batch states the lifetime of the array. The zero value
-// is ready for use.
+// so a producer of one-row batches that reuses its buffers does not allocate. Batch states the lifetime of the array. The zero
+// value is ready for use.
 type RowView struct {
 	array arrow.Array
 	kind  Kind

@@ -57,7 +57,7 @@ func reportConstants(w io.Writer, files []*sourceFile) {
 	fmt.Fprintf(w, "%d of %d conditions on constants had both outcomes\n", crossed, all)
 }
 
-// numericConstants lists the untyped top-level constants of a file that have a value of their own, unlike the members of an enumeration.
+// numericConstants lists the untyped top-level constants of a file, without the members of enumerations.
 func numericConstants(file *ast.File) (names []string) {
 	for _, d := range file.Decls {
 		if d, ok := d.(*ast.GenDecl); ok && d.Tok == token.CONST {

@@ -80,7 +80,8 @@ func (g *Generator) analytical(from source, over string) value {
 	fraction := pick(g, "0", "0.25", "0.5", "0.75", "1")
 	switch g.r.IntN(8) {
 	case 0:
-		return rounded(fmt.Sprintf("%s(%s, %s)%s", pick(g, "COVAR_POP", "COVAR_SAMP", "REGR_AVGX", "REGR_AVGY", "REGR_COUNT"), x, y, over))
+		name := pick(g, "COVAR_POP", "COVAR_SAMP", "REGR_AVGX", "REGR_AVGY", "REGR_COUNT")
+		return rounded(fmt.Sprintf("%s(%s, %s)%s", name, x, y, over))
 	case 1:
 		return rounded(fmt.Sprintf("%s(%s, %s)%s", pick(g, "CORR", "REGR_R2", "REGR_SLOPE", "REGR_INTERCEPT"), x, y, over))
 	case 2:
@@ -137,7 +138,8 @@ func (g *Generator) window(from source, partition string) value {
 		return count("%s OVER (%s)", pick(g, "ROW_NUMBER()", "ROW_NUMBER()", "NTILE(3)", "NTILE(100)"), byRows)
 	case 3:
 		g.extension = g.extension || nulls != ""
-		return v.with("%s(%s, %d%s)%s OVER (%s)", pick(g, "LAG", "LEAD"), v, pick(g, 0, 1, 1, 2, 40), pick(g, "", ", "+v.text), nulls, byRows)
+		name, offset := pick(g, "LAG", "LEAD"), pick(g, 0, 1, 1, 2, 40)
+		return v.with("%s(%s, %d%s)%s OVER (%s)", name, v, offset, pick(g, "", ", "+v.text), nulls, byRows)
 	case 4:
 		g.extension = g.extension || nulls != ""
 		return v.with(pick(g, "FIRST_VALUE(%s)", "LAST_VALUE(%s)", "NTH_VALUE(%s, 2)")+"%s%s", v, nulls, rows)
@@ -163,6 +165,6 @@ func (g *Generator) frame(offset func(int) string) string {
 	case 1:
 		return "BETWEEN " + near + " FOLLOWING AND " + pick(g, far, "UNBOUNDED") + " FOLLOWING"
 	}
-	before, after := pick(g, "UNBOUNDED PRECEDING", offset(a)+" PRECEDING", offset(a)+" PRECEDING", "CURRENT ROW"), offset(b)+" FOLLOWING"
-	return "BETWEEN " + before + " AND " + pick(g, "CURRENT ROW", "CURRENT ROW", after, "UNBOUNDED FOLLOWING")
+	before := pick(g, "UNBOUNDED PRECEDING", offset(a)+" PRECEDING", offset(a)+" PRECEDING", "CURRENT ROW")
+	return "BETWEEN " + before + " AND " + pick(g, "CURRENT ROW", "CURRENT ROW", offset(b)+" FOLLOWING", "UNBOUNDED FOLLOWING")
 }

@@ -34,7 +34,8 @@ func (g *Generator) scan(t *table) source {
 	id := count("%s.id", a)
 	id.identifies = true
 	id.domain = repeat(8, func() string { return strconv.Itoa(g.r.IntN(t.rows)) })
-	s := source{sql: t.Name + " " + a + pick(g, "", "", " USE INDEX ()"), cols: scope{id}, key: scope{id}, rows: t.nextID, aliases: []string{a}}
+	hint := pick(g, "", "", " USE INDEX ()")
+	s := source{sql: t.Name + " " + a + hint, cols: scope{id}, key: scope{id}, rows: t.nextID, aliases: []string{a}}
 	for _, c := range g.focus {
 		s.cols = append(s.cols, value{columnType: c.columnType, text: a + "." + c.name, origin: c})
 	}
@@ -59,7 +60,8 @@ func (g *Generator) project(list scope, from source, rest string) query {
 	}
 	hint := ""
 	if len(from.aliases) > 1 && !g.oneIn(3) {
-		hint = fmt.Sprintf("/*+ %s(%s) */ ", pick(g, "HASH_JOIN_BUILD", "HASH_JOIN_BUILD", "HASH_JOIN_PROBE", "INL_JOIN"), pick(g, from.aliases...))
+		method := pick(g, "HASH_JOIN_BUILD", "HASH_JOIN_BUILD", "HASH_JOIN_PROBE", "INL_JOIN")
+		hint = fmt.Sprintf("/*+ %s(%s) */ ", method, pick(g, from.aliases...))
 	}
 	return query{sql: "SELECT " + hint + strings.Join(items, ", ") + " FROM " + from.sql + rest, cols: list, rows: from.rows}
 }
@@ -145,7 +147,8 @@ func (g *Generator) join(l, r source) source {
 		on += " AND " + g.predicate(pick(g, l.cols, r.cols, slices.Concat(l.cols, r.cols)), 1)
 	}
 	return source{sql: l.sql + pick(g, " JOIN ", " JOIN ", " LEFT JOIN ", " RIGHT JOIN ") + r.sql + " ON " + on,
-		cols: slices.Concat(l.cols, r.cols), key: slices.Concat(l.key, r.key), rows: l.rows * r.rows, aliases: slices.Concat(l.aliases, r.aliases)}
+		cols: slices.Concat(l.cols, r.cols), key: slices.Concat(l.key, r.key), rows: l.rows * r.rows,
+		aliases: slices.Concat(l.aliases, r.aliases)}
 }
 
 // keyCount is the number of columns in a key: usually few, and up to 12.

@@ -139,7 +139,8 @@ func stringType(collation, textType, binaryType string) columnType {
 
 // flags are strings of exactly one byte.
 func (g *Generator) flags(n int) columnType {
-	t := stringType(pick(g, g.theme.collations...), pick(g, "CHAR(1)", "VARCHAR(1)", "VARCHAR(10)"), pick(g, "BINARY(1)", "VARBINARY(4)"))
+	collation := pick(g, g.theme.collations...)
+	t := stringType(collation, pick(g, "CHAR(1)", "VARCHAR(1)", "VARCHAR(10)"), pick(g, "BINARY(1)", "VARBINARY(4)"))
 	letters := pick(g, "NYAFORbcdefghijk", "aAbBcCyYnN", "0123456789", "abcdefghijklmnopqrstuvwxyz")
 	t.narrow = true
 	t.domain = distinct(min(max(n, 2), len(letters)), func(i int) string { return "'" + letters[i:i+1] + "'" })

@@ -12,7 +12,8 @@ var FurtherTemplates = concat(patternTemplates(), documentTemplates(), formatTem
 	WEIGHT_STRING({s} AS BINARY(5)); ({s} + INTERVAL 1 DAY) + 0; CAST({s} + INTERVAL {n} SECOND AS DECIMAL(30,3));
 	LENGTH(RANDOM_BYTES({n})); LENGTH(UUID()) + {n}; UUID_VERSION(UUID_V4()) + {n}; UUID_VERSION(UUID_V7()) + {n}; UUID_SHORT() > {n};
 	UUID_TIMESTAMP(CONCAT('3e11fa47-71ca-11e1-9e33-c80aa942956', {n})); UUID_TIMESTAMP(UUID_V7()) > {n}; RAND({n}) < 1; RAND(3) < {n};
-	HEX(UUID_TO_BIN(CONCAT('3e11fa47-71ca-11e1-9e33-c80aa942956', {n}), {n})); RAND(7) * 4 BETWEEN {n} AND 3; @v := {A}; (@w := {s}) = @w; IS_FREE_LOCK({n});
+	HEX(UUID_TO_BIN(CONCAT('3e11fa47-71ca-11e1-9e33-c80aa942956', {n}), {n})); RAND(7) * 4 BETWEEN {n} AND 3;
+	@v := {A}; (@w := {s}) = @w; IS_FREE_LOCK({n});
 	IF({n} > 2, (SELECT MAX(id) FROM t1), 0); IF({n} > 100, (SELECT id FROM t1), {A}); LAST_INSERT_ID({n}); NOW(3) > {t};
 	SYSDATE() > TIMESTAMP'2000-01-01 00:00:00' + INTERVAL {n} DAY; REPEAT({s}, 30000) LIKE '%b';
 	LOCATE(REPEAT({s}, 1500), REPEAT({s}, 1600)); LENGTH(REPLACE(REPEAT('ab', 3000), REPEAT('ab', 600 + {n}), {s}));
@@ -22,13 +23,16 @@ var FurtherTemplates = concat(patternTemplates(), documentTemplates(), formatTem
 func patternTemplates() []Template {
 	return family("", `{s} REGEXP '[[a-z]--[b]]'; {s} REGEXP '[\\p{Ll}&&[^a]]'; {s} REGEXP '[^\\d\\s[:upper:]]'; {s} REGEXP '[\\W\\D]';
 	{s} REGEXP '\\Qa.\\E|\\x{e9}|\\u00df'; {s} REGEXP '(?i)A(?=b)|(?<!a)c'; {s} REGEXP '(?<x>[a-c])\\k<x>'; {s} REGEXP '\\P{Lu}\\h\\S';
-	{s} REGEXP '[\\x41-\\x43\\t\\n-]++'; {s} REGEXP '(?#c)\\p{Script=Han}\\R?'; {s} REGEXP '[^[^a-c][0-9]]'; {s} REGEXP '\\0141\\cI?\\Z';
+	{s} REGEXP '[\\x41-\\x43\\t\\n-]++'; {s} REGEXP '(?#c)\\p{Script=Han}\\R?'; {s} REGEXP '[^[^a-c][0-9]]';
+	{s} REGEXP '\\0141\\cI?\\Z';
 	{s} REGEXP '[[:^alpha:]&&[^\\p{Nd}]]'; {s} REGEXP '(?x) a b '; {s} REGEXP '[\\Q^]\\Ea]'; REGEXP_LIKE({s}, '^.$', 'mnc');
 	REGEXP_INSTR({s}, '\\b\\w', {n}, {n}, 1); REGEXP_INSTR({s}, 'b*', 2, 2); REGEXP_SUBSTR({s}, '^.|(?<=a).', {n}, {n}, 'u');
-	REGEXP_SUBSTR({s}, '^a|.$', 2); REGEXP_REPLACE({s}, '(?<xy>[a-c])(.)', '$2${xy}\\u0041\\$'); REGEXP_REPLACE({s}, 'x*', {s}, {n}, {n});
+	REGEXP_SUBSTR({s}, '^a|.$', 2); REGEXP_REPLACE({s}, '(?<xy>[a-c])(.)', '$2${xy}\\u0041\\$');
+	REGEXP_REPLACE({s}, 'x*', {s}, {n}, {n});
 	REGEXP_REPLACE({s}, '(a)|(b)', '$0$12'); {x} REGEXP _binary'^.$'; {s} LIKE {s} ESCAPE '|'; {s} LIKE CONCAT('%', {s}, '_');
 	HEX(AES_ENCRYPT({s}, {s}, '0123456789abcdef')); AES_DECRYPT(AES_ENCRYPT({s}, 'k', REPEAT('i', 16)), 'k', REPEAT('i', 16));
-	HEX(AES_ENCRYPT({s}, {s}, REPEAT('i', 16), 'hkdf', {s}, 'info')); HEX(AES_ENCRYPT({s}, 'k', REPEAT('i', 16), 'pbkdf2_hmac', 's', 1000))`)
+	HEX(AES_ENCRYPT({s}, {s}, REPEAT('i', 16), 'hkdf', {s}, 'info'));
+	HEX(AES_ENCRYPT({s}, 'k', REPEAT('i', 16), 'pbkdf2_hmac', 's', 1000))`)
 }
 
 func documentTemplates() []Template {
