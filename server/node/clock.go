@@ -34,7 +34,7 @@ func (c *Cluster) startClock(_ context.Context, o ClusterOptions) error {
 	direct := channel.NewRouter(channel.RouterOptions{TLS: o.TLS, Dial: o.Dial}) // it has no relays, and so nothing to close
 	transport := pdclient.NewHTTPTransport(o.TLS, func(ctx context.Context, addr string) (net.Conn, error) {
 		if client := c.connected.Load(); client != nil && slices.Contains(client.Drivers(), addr) {
-			return client.Router().Connect(ctx, addr)
+			return client.Router().ConnectUntilRestored(ctx, addr)
 		}
 		return direct.DialDirect(ctx, addr)
 	})

@@ -1,6 +1,8 @@
 package channel
 
 import (
+	"context"
+	"net"
 	"path"
 	"time"
 )
@@ -39,4 +41,20 @@ func (p *livePeer) failBack(t *tunnel) {
 		}
 	}
 	_ = t.Close() // its reader gets the error
+}
+
+// ConnectUntilRestored is Connect for a connection that is kept open, and whose requests may be interrupted. A tunnel is closed as
+// soon as the direct link works again.
+func (r *Router) ConnectUntilRestored(ctx context.Context, addr string) (net.Conn, error) {
+	conn, err := r.Connect(ctx, addr)
+	if t, ok := conn.(*tunnel); ok {
+		go func() {
+			select {
+			case <-t.restored:
+				_ = t.Close() // its reader gets the error
+			case <-t.ctx.Done():
+			}
+		}()
+	}
+	return conn, err
 }
