@@ -26,8 +26,6 @@ type Remote func(ctx context.Context, message []byte) ([]byte, error)
 // Service is one process's part in the protocol. It has an Owner during each term of the process's placement driver, and routes
 // the requests of its gateway. The zero value is ready for BeginTerm and Serve. It is safe for concurrent use.
 type Service struct {
-	batches batcher
-
 	mu       sync.RWMutex
 	options  Options
 	remote   Remote
@@ -111,15 +109,6 @@ func (s *Service) current() (owner, fallback *Owner, remote Remote) {
 
 // Do has the owner serve a request, wherever that runs. It requires Start. See Failure for its errors.
 func (s *Service) Do(ctx context.Context, r Request) (uint64, error) {
-	defer waits.Enter(ctx, waits.Timestamp).Leave()
-	owner, fallback, _ := s.current()
-	if owner != nil || fallback == nil || r.Count == 0 { // an Owner has batches of its own
-		return s.send(ctx, r)
-	}
-	return s.batches.do(ctx, fallback.ctx, r, s.send)
-}
-
-func (s *Service) send(ctx context.Context, r Request) (uint64, error) {
 	var result [1]uint64
 	err := s.route(ctx, []Request{r}, result[:])
 	return result[0], err
@@ -142,6 +131,7 @@ func (s *Service) Peek(ctx context.Context, schema int64, tables []int64) ([]uin
 }
 
 func (s *Service) route(ctx context.Context, requests []Request, results []uint64) error {
+	defer waits.Enter(ctx, waits.Timestamp).Leave()
 	owner, fallback, remote := s.current()
 	if err := owner.doAll(ctx, requests, results); !errors.Is(err, ErrNotOwner) {
 		return err
