@@ -96,3 +96,12 @@ func TestConflictsLeaveNoAutoIncrementGap(t *testing.T) {
 		runAll(t, root, "drop table hot, log")
 	}
 }
+
+// The counter of a rebuilt table follows the numbers in its AUTO_RANDOM column, and not their shard bits.
+func TestAutoRandomContinuesAfterRebuild(t *testing.T) {
+	parallel(t)
+	conn := mustLogin(t, serverOf(t), "root", "", "test")
+	runAll(t, conn, "create table t (id bigint auto_random primary key, v int)", "set allow_auto_random_explicit_insert = on",
+		"insert into t values (3 << 58 | 7, 1)", "alter table t modify v varchar(9)", "insert into t (v) values (2)")
+	require.Equal(t, "8", queryString(t, conn, "select id & 0xffffffff from t where v = 2"))
+}

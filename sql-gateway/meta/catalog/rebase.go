@@ -65,8 +65,15 @@ func rebaseAutoInc(ctx context.Context, store Store, t *schema.Table) error {
 	return err
 }
 
-// maxAutoValue returns the largest value of the AUTO_INCREMENT column, or 0 if no value is positive.
+// maxAutoValue returns the largest value of the AUTO_INCREMENT column, or 0 if no value is positive. Shard bits do not count.
 func maxAutoValue(ctx context.Context, store Store, t *schema.Table) (greatest uint64, err error) {
+	if t.AutoColumn().AutoRandom != nil {
+		err = inTxn(ctx, store, func(txn Txn) (err error) {
+			greatest, err = maxAutoRandomNumber(ctx, txn, t)
+			return err
+		})
+		return greatest, err
+	}
 	for _, id := range t.PhysicalIDs() {
 		n, err := maxAutoValueIn(ctx, store, t, id)
 		if err != nil {

@@ -166,11 +166,7 @@ func (r rollbackRepair) advanceTable(ctx context.Context, txn Txn, t *schema.Tab
 	t.MaxColumnID += steps * tableLocalGap
 	t.MaxIndexID += steps * tableLocalGap
 	var greatest uint64
-	switch col := t.AutoColumn(); {
-	case col == nil:
-	case col.AutoRandom != nil:
-		greatest, err = maxAutoRandomNumber(ctx, txn, t)
-	default:
+	if t.AutoColumn() != nil {
 		greatest, err = maxAutoValue(ctx, r.store, t)
 	}
 	if err != nil {
