@@ -144,7 +144,7 @@ func (g *Generator) function(v value, s scope) value {
 		return pick(g, v.with("UPPER(%s)", v), v.with("LOWER(%s)", v), v.with("REVERSE(%s)", v), v.with("TRIM(%s)", v),
 			v.with("LEFT(%s, %d)", v, pick(g, 1, 2, 7, 8)), v.with("SUBSTRING(%s, %d)", v, pick(g, 2, -1, -8)),
 			v.with("CONCAT(%s, '%s')", v, pick(g, "", "b", "abcdefgh")), v.with("CONCAT_WS('-', %s, %s)", v, same),
-			v.with("REPLACE(%s, 'b', 'cc')", v), v.with("RPAD(%s, %d, 'b')", v, pick(g, inlineLengths...)),
+			v.with("REPLACE(%s, 'ab', 'c')", v), v.with("RPAD(%s, %d, 'b')", v, pick(g, inlineLengths...)),
 			v.with("REPEAT(%s, %d)", v, pick(g, 2, 3, 40)), v.with("SUBSTRING_INDEX(%s, 'b', 1)", v),
 			count("%s(%s)", pick(g, "LENGTH", "CHAR_LENGTH", "ASCII"), v), count("LOCATE(%s, %s)", g.fragment(v, ""), v),
 			opaque("CAST(%s AS BINARY)", v))
@@ -260,7 +260,7 @@ func (g *Generator) predicate(s scope, depth int) string {
 	case kind <= 9:
 		return fmt.Sprint(v, not, "LIKE ", g.fragment(v, pick(g, "<", ">", ">", "<>", "<>")))
 	case kind == 10 && v.class == text:
-		return fmt.Sprint(v, not, "REGEXP ", pick(g, "'^a'", "'ab|ba'", "'b[a-c]+$'", "'abc.*b'", "'[яж]'"))
+		return fmt.Sprint(v, not, "REGEXP ", pick(g, "'^a'", "'ab|ba'", "'b[a-c]+$'", "'abc.*b'", "'[äa].$'"))
 	}
 	return g.comparison(v)
 }
