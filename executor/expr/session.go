@@ -109,6 +109,9 @@ func datumAt(v *vec, ft *tipb.FieldType, i int) datum.Datum {
 	if v.null(i) {
 		return datum.Datum{}
 	}
+	if isEnum(ft) {
+		return datum.NewUint64(v.uint(i)).Of(ft)
+	}
 	switch evalType(ft) {
 	case etInt:
 		return datum.NewInt64(v.int(i)).Of(ft)

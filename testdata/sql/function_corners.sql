@@ -233,3 +233,15 @@ sql
 SELECT CAST(CAST(3e38 AS JSON) AS SIGNED), CAST(CAST(-3e38 AS JSON) AS SIGNED);
 ----
 9223372036854775807	-9223372036854775808
+
+# Variables get the name of an ENUM or SET, and LAST_INSERT_ID its number.
+sql
+CREATE TABLE members (e ENUM('a','b','12'), s SET('x','y'));
+INSERT INTO members VALUES ('12', 'x,y');
+SELECT @a := e, @b := s, LAST_INSERT_ID(e), LAST_INSERT_ID(s) FROM members;
+SELECT @a, @b;
+----
+OK, 0 rows affected
+OK, 1 rows affected
+12	x,y	3	3
+12	x,y

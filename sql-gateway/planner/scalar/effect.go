@@ -48,7 +48,9 @@ func (b *Builder) ReadVar(name string, ft *tipb.FieldType) (*Expr, error) {
 func (b *Builder) AssignVar(name string, e *Expr) (*Expr, error) {
 	b.Acts = true
 	var err error
-	if !IsNumeric(e.Type) || IsEnumSet(e.Type) {
+	if IsEnumSet(e.Type) {
+		e, err = b.Cast(e, StringType(DisplayLen(e.Type), e.Type))
+	} else if !IsNumeric(e.Type) {
 		e, err = b.AsText(e)
 	} else if plain := PlainNumberType(e.Type); plain != e.Type {
 		e, err = b.Cast(e, plain)
