@@ -62,7 +62,8 @@ func (s *columnScan) vectorQuery() (q vectorindex.Query, col int, ok bool) {
 	}
 	q = vectorindex.Query{
 		Metric: metric, Vector: vector.Value(0), K: max(int(top.Limit), nearestMin), DistanceMax: math.Inf(1),
-		Effort: int(min(s.scan.TblScan.UsedColumnarIndexes[0].GetAnnQueryInfo().GetHnswEfSearch(), effortMax)),
+		BreaksTies: len(top.OrderBy) > 1,
+		Effort:     int(min(s.scan.TblScan.UsedColumnarIndexes[0].GetAnnQueryInfo().GetHnswEfSearch(), effortMax)),
 	}
 	q.ExhaustiveRows = expr.Threshold(s.x, q.Effort*min(exhaustiveRows, exhaustiveVectorBytes/max(len(q.Vector), 1)), 0)
 	for _, condition := range conjuncts(parentOf(s.run.root, s.scan).GetSelection().GetConditions(), zoneDepthMax) {

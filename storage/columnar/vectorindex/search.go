@@ -22,6 +22,8 @@ type Query struct {
 	DistanceMax float64
 	// SkipNulls means that the caller rejects NULLs. Otherwise they are the first candidates, as they are in SQL's order.
 	SkipNulls bool
+	// BreaksTies means that the caller has more sort keys. K rows whose distance is NULL then do not end the search: it needs all.
+	BreaksTies bool
 }
 
 // Candidate is a row of the index with the given position in the calls of AddIndex.
@@ -202,7 +204,7 @@ func (s *Search) scoreOf(distance float64) float64 {
 // the caller has accepted, whether they were candidates or not. It is +Inf while there are fewer, and -Inf for NULL.
 func (s *Search) Next(dst []Candidate, n int, kth float64) []Candidate {
 	s.kth = min(s.kth, s.scoreOf(kth))
-	if dst = dst[:0]; math.IsInf(kth, -1) {
+	if dst = dst[:0]; math.IsInf(kth, -1) && !s.query.BreaksTies {
 		return dst
 	}
 	if dst = s.appendUnranked(dst, n); len(dst) > 0 {
