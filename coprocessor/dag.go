@@ -231,6 +231,11 @@ func (r *dagRun) build(ctx context.Context) (err error) {
 	if err := checkOffsets(r.offsets, len(r.op.Fields())); err != nil {
 		return err
 	}
+	if r.scans > 1 {
+		if err := checkRangesAreScanned(r.root, r.req.Ranges); err != nil {
+			return err
+		}
+	}
 	if r.isBatch() { // before the scan builds columns, which would delay the declined tasks
 		if err := r.planTasks(ctx); err != nil {
 			return err

@@ -240,6 +240,9 @@ func TestWholePlans(t *testing.T) {
 	require.True(t, strings.HasPrefix(refused.OtherError, "executor TypeJoin is not supported without flag"), refused.OtherError)
 	req.Ranges = []*copb.KeyRange{{Start: tablekey.TableRange(tableID).Start, End: key(5)}}
 	require.Contains(t, tb.cop.Handle(context.Background(), req).OtherError, "in several of the plan's tables")
+	other := tablekey.RecordRange(tableID + 1) // as of a partition, whose scan names its table
+	req.Ranges = []*copb.KeyRange{{Start: key(0), End: key(5)}, {Start: other.Start, End: other.End}}
+	require.Contains(t, tb.cop.Handle(context.Background(), req).OtherError, "key range 1 is in none of the plan's tables")
 	for _, tp := range []tipb.ExecType{tipb.ExecType_TypeSort, tipb.ExecType_TypeWindow} {
 		dag := scan(false, &tipb.Executor{Tp: tp, Sort: &tipb.Sort{}, Window: &tipb.Window{}})
 		require.Contains(t, tb.cop.Handle(context.Background(), tb.request(dag)).OtherError, "not supported without flag")

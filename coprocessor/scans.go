@@ -154,15 +154,40 @@ func isTableKey(key []byte) bool {
 	return len(key) >= at+2 && key[0] == 't' && key[at] == '_'
 }
 
-// rangesWithin are the ranges that lie in what a scan reads. One that is only partly there is refused.
-func rangesWithin(ranges []*coprocessor.KeyRange, scan *tipb.Executor) (within []*coprocessor.KeyRange, err error) {
-	all := tablekey.RecordRange(scan.GetTblScan().GetTableId())
+// scannedKeys returns the keys of the table or index that a scan names.
+func scannedKeys(scan *tipb.Executor) tablekey.Range {
 	if ix := scan.GetIdxScan(); ix != nil {
-		all = tablekey.IndexRange(ix.TableId, ix.IndexId)
+		return tablekey.IndexRange(ix.TableId, ix.IndexId)
+	}
+	return tablekey.RecordRange(scan.GetTblScan().GetTableId())
+}
+
+func overlaps(kr *coprocessor.KeyRange, keys tablekey.Range) bool {
+	return bytes.Compare(kr.Start, keys.End) < 0 && (len(kr.End) == 0 || bytes.Compare(kr.End, keys.Start) > 0)
+}
+
+// checkRangesAreScanned refuses a range that none of the several scans of a plan would read. Its rows would silently be missing.
+func checkRangesAreScanned(root *tipb.Executor, ranges []*coprocessor.KeyRange) error {
+	var scanned []tablekey.Range
+	for _, e := range executor.PostOrder(root) {
+		if e.Tp == tipb.ExecType_TypeTableScan || e.Tp == tipb.ExecType_TypeIndexScan {
+			scanned = append(scanned, scannedKeys(e))
+		}
 	}
 	for i, kr := range ranges {
+		if !slices.ContainsFunc(scanned, func(keys tablekey.Range) bool { return overlaps(kr, keys) }) {
+			return fmt.Errorf("key range %d is in none of the plan's tables: each scan must have the ID of its table or partition", i)
+		}
+	}
+	return nil
+}
+
+// rangesWithin are the ranges that lie in what a scan reads. One that is only partly there is refused.
+func rangesWithin(ranges []*coprocessor.KeyRange, scan *tipb.Executor) (within []*coprocessor.KeyRange, err error) {
+	all := scannedKeys(scan)
+	for i, kr := range ranges {
 		switch {
-		case bytes.Compare(kr.Start, all.End) >= 0 || len(kr.End) > 0 && bytes.Compare(kr.End, all.Start) <= 0:
+		case !overlaps(kr, all):
 		case bytes.Compare(kr.Start, all.Start) < 0 || len(kr.End) == 0 || bytes.Compare(kr.End, all.End) > 0:
 			return nil, fmt.Errorf("key range %d is in several of the plan's tables", i)
 		default:
