@@ -55,3 +55,21 @@ func TestNextYieldBase(t *testing.T) {
 		require.Equal(t, want, nextYieldBase(begin, begin.Add(waited)).Sub(begin), "after %v", waited)
 	}
 }
+
+// Computations that cannot yield add slots up to a limit, and these vanish again.
+func TestAddedSlotsAreBounded(t *testing.T) {
+	s := newSlots(1, time.Now, nil)
+	var removals []func()
+	for range addedSlotsMax + 1 {
+		removals = append(removals, s.addSlot())
+	}
+	require.False(t, s.sem.TryAcquire(addedSlotsMax+2))
+	require.True(t, s.sem.TryAcquire(addedSlotsMax+1))
+	s.sem.Release(addedSlotsMax + 1)
+	for _, remove := range removals {
+		remove()
+	}
+	require.Eventually(t, func() bool { return s.added.Load() == 0 }, time.Minute, time.Millisecond)
+	require.False(t, s.sem.TryAcquire(2))
+	require.True(t, s.sem.TryAcquire(1))
+}

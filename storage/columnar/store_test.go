@@ -2,6 +2,7 @@ package columnar
 
 import (
 	"context"
+	"math/rand/v2"
 	"syscall"
 	"testing"
 
@@ -210,6 +211,30 @@ func TestDiskReserve(t *testing.T) {
 	setFree(1)
 	f.s.Relieve()
 	require.Equal(t, "r", f.shape("value"))
+}
+
+// A large build ends when others have used up the space that it found at its start.
+func TestDiskReserveDuringBuild(t *testing.T) {
+	disk := &shrinkingFS{FS: vfs.NewMem(), free: 1<<30 + 2*spaceCheckBytes}
+	f := newTable(t, 0, Options{FS: disk, DiskReserve: 1 << 30, BlockRows: 4})
+	value := make([]byte, spaceCheckBytes/16)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(value) // it never fails
+	f.put(0, 24, string(value))
+	require.ErrorIs(t, f.loadKeys(0, 24, false), ErrNoSpace)
+	require.Equal(t, "r", f.shape("value"))
+	require.Empty(t, f.files())
+}
+
+// shrinkingFS has free space only when it is first asked.
+type shrinkingFS struct {
+	vfs.FS
+	free uint64
+}
+
+func (f *shrinkingFS) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	usage := vfs.DiskUsage{TotalBytes: 100 << 30, AvailBytes: f.free}
+	f.free = 0
+	return usage, nil
 }
 
 // A full disk fails the build and leaves the segments as they were, whichever call meets it.

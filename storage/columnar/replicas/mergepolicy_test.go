@@ -101,3 +101,18 @@ func TestSegmentsOfTwoPartsAreNotJoined(t *testing.T) {
 	region.EndKey = mvcc.EncodeKey(middle) // the replica after it is being removed
 	require.False(t, p.joins(space, segment(first.Start, middle), segment(middle, first.End)))
 }
+
+// A segment that was to be detached for lack of memory stays attached if earlier jobs have freed enough.
+func TestDetachingEndsWithThePressure(t *testing.T) {
+	store, err := columnar.Open(columnar.Options{FS: vfs.NewMem(), Dir: "columns"})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, store.Close()) }()
+	space, oneRegion := KeySpace{table: 1}, Options{Regions: func(_, _ []byte) []Region { return []Region{{Region: new(metapb.Region)}} }}
+	for _, urgent := range []bool{false, true} {
+		m := &Manager{store: store, opts: oneRegion, host: Host{Now: time.Now}, spaces: map[KeySpace]*spaceState{space: {}}}
+		p := mergePolicy{m: m, urgent: urgent, idle: true}
+		jobs := p.appendDetach(nil, &columnar.SegmentInfo{Start: space.bounds().Start, End: space.bounds().End}, space)
+		require.NoError(t, jobs[0].work(t.Context()))
+		require.Equal(t, !urgent, m.spaces[space].isSuspended(time.Now()))
+	}
+}
