@@ -116,6 +116,26 @@ func TestMergeDropsItsInputs(t *testing.T) {
 	require.Equal(t, f.s.Segments(nil, nil)[0].DeltaBytes, f.s.Stats().DeltaBytes)
 }
 
+// The commit of a span changes more entries than a delta applies at a time.
+func TestCommitOfLargeSpan(t *testing.T) {
+	const rows = windowChanges
+	f := newTable(t, rows, Options{})
+	f.loadAll("value")
+	span := storage.PreparedSpan{Lower: mvcc.EncodeKey(intKey(0)), Upper: mvcc.EncodeKey(intKey(rows)), StartTS: f.tick()}
+	span.CommitTS = f.tick()
+	var locks, shown []storage.Modify
+	for i := range rows {
+		key, value := mvcc.EncodeKey(intKey(i)), []byte("second")
+		lock := mvcc.Lock{Type: mvcc.LockPut, Primary: intKey(rows), StartTS: span.StartTS, ShortValue: value, Prepared: true}
+		locks = append(locks, putMod(storage.CFLock, key, lock.Append(nil)))
+		shown = append(append(shown, deleteMod(storage.CFLock, key)), versionMods(intKey(i), value, span.StartTS, span.CommitTS)...)
+	}
+	f.write(&testWrite{mods: locks})
+	f.writeRows(shown)
+	f.s.Applied(&testWrite{committed: storage.CommitMap{span}})
+	require.Equal(t, "PP", f.shape("value"))
+}
+
 func TestDeltaBudget(t *testing.T) {
 	f := newTable(t, 200, Options{DeltaMax: 4000})
 	require.NoError(t, f.loadKeys(0, 100, false))

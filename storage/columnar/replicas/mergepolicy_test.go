@@ -107,7 +107,8 @@ func TestDetachingEndsWithThePressure(t *testing.T) {
 	store, err := columnar.Open(columnar.Options{FS: vfs.NewMem(), Dir: "columns"})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, store.Close()) }()
-	space, oneRegion := KeySpace{table: 1}, Options{Regions: func(_, _ []byte) []Region { return []Region{{Region: new(metapb.Region)}} }}
+	space := KeySpace{table: 1}
+	oneRegion := Options{Regions: func(_, _ []byte) []Region { return []Region{{Region: new(metapb.Region)}} }}
 	for _, urgent := range []bool{false, true} {
 		m := &Manager{store: store, opts: oneRegion, host: Host{Now: time.Now}, spaces: map[KeySpace]*spaceState{space: {}}}
 		p := mergePolicy{m: m, urgent: urgent, idle: true}
