@@ -56,6 +56,8 @@ type Options struct {
 	Access authz.Config
 	// Backfill replaces sqlgateway.ServeBackfill, to observe or disturb it.
 	Backfill func(node.TaskHost)
+	// Adjust, if set, changes the options of the stores and the placement driver.
+	Adjust func(*node.ClusterOptions)
 }
 
 // The placement driver's client is talkative, and logs to the process's standard error otherwise.
@@ -88,6 +90,9 @@ func Start(t testing.TB, o Options) *Cluster {
 	options := node.ClusterOptions{Dir: o.Dir, Stores: max(1, o.Stores), Raft: o.Raft, GC: o.GC, TLS: o.TLS,
 		Access: o.Access, Plans: sqlgateway.CompilePlans, Functions: sqlgateway.Functions, Backfill: o.Backfill,
 		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), Columnar: replicas.Options{RowsMin: o.ColumnsRowsMin}}}
+	if o.Adjust != nil {
+		o.Adjust(&options)
+	}
 	nodes, err := node.StartCluster(ctx, options)
 	require.NoError(t, err)
 	require.NoError(t, nodes.WaitReady(ctx))
