@@ -17,12 +17,12 @@ type clockWatch struct {
 
 func (w *clockWatch) poll() {
 	clock := w.Cluster.Clock()
-	// The text has the offset, which the end of the fault does not.
-	if err := clock.Check(); err == nil {
-		w.outlier.set(w.History, history.Fault, false, "", "The process has a right clock again.")
-	} else {
-		w.outlier.set(w.History, history.Fault, true, "The process has a wrong clock: %v.", "", err)
+	problem := "" // has the offset, which the end of the fault lacks
+	if err := clock.Check(); err != nil {
+		problem = ": " + err.Error()
 	}
+	w.outlier.set(w.History, history.Fault, problem != "",
+		"The process has a wrong clock%s.", "The process has a right clock again%s.", problem)
 	if w.polls++; clock.State() != clusterclock.Unconfirmed {
 		w.polls = 0
 	}
