@@ -35,7 +35,8 @@ type Checker struct {
 	// Confined refuses a dump that changes another database.
 	Confined bool
 
-	programs programs // that the dumps have defined so far
+	programs programs         // that the dumps have defined so far
+	existing existingPrograms // nil before the first check
 }
 
 // OtherDatabaseError refuses a dump that would change a database outside of Checker.Database.
@@ -65,9 +66,17 @@ func (c *Checker) Check(ctx context.Context, o Options) (*Outline, error) {
 	if err := s.check.askComments(ctx); err != nil {
 		return nil, err
 	}
+	if c.existing == nil {
+		if c.existing, err = listExisting(ctx, s); err != nil {
+			return nil, err
+		}
+	}
 	sample := new(textSample)
 	in := io.TeeReader(o.Input, sample)
 	if err = cmp.Or(s.runAll(ctx, in), s.check.outside); err == nil {
+		s.check.outline.incomplete, err = sample.checkEnd()
+	}
+	if err == nil {
 		return &s.check.outline, nil
 	}
 	if invalid, ok := errors.AsType[*invalidError](err); ok {
@@ -191,7 +200,12 @@ func (c *checkSession) follow(ctx context.Context, node ast.StmtNode, st stateme
 		if err != nil {
 			return err
 		}
-		r.named = append(r.named, body.named...)
+		if r.named = append(r.named, body.named...); n.Header.Kind == program.Event {
+			isCurrent := func(db string) bool { return strings.EqualFold(db, c.current) }
+			r.scheduled = slices.DeleteFunc(c.programs.expand(body).changed, isCurrent)
+		}
+	case *ast.RenameTableStmt, *ast.AlterTableStmt:
+		c.programs.rename(effect.Targets(n), c.current)
 	case *dialect.CreateViewStmt:
 		c.programs.defineView(n, c.current)
 	}
@@ -199,6 +213,8 @@ func (c *checkSession) follow(ctx context.Context, node ast.StmtNode, st stateme
 		c.forgetAssigned(node, st)
 	}
 	r = c.programs.expand(r)
+	r.unknown = r.unknown || c.existing.containsAny(r.runs)
+	c.existing.drop(node, c.current)
 	for _, database := range r.changed {
 		if c.Confined && c.outside == nil && !strings.EqualFold(database, c.Database) {
 			c.outside = &OtherDatabaseError{st.line, database}

@@ -39,6 +39,11 @@ func TestCheck(t *testing.T) {
 			"DELIMITER //\nCREATE FUNCTION f(n INT) RETURNS INT BEGIN DELETE FROM live.t; RETURN n; END//\nSELECT f(1)",
 			"CREATE TRIGGER r AFTER INSERT ON t FOR EACH ROW INSERT INTO live.t VALUES (NEW.n); INSERT INTO t VALUES (1)",
 			"CREATE VIEW v AS SELECT * FROM live.t; DELETE FROM v",
+			"CREATE VIEW v AS SELECT * FROM live.t; RENAME TABLE v TO w; DELETE FROM w",
+			"CREATE TRIGGER r AFTER INSERT ON t FOR EACH ROW DELETE FROM live.t; ALTER TABLE t RENAME u; INSERT INTO u VALUES (1)",
+			"DELIMITER //\nCREATE FUNCTION f() RETURNS INT BEGIN DELETE FROM live.t; RETURN 1; END//\n" +
+				"CREATE VIEW v AS SELECT f()//\nSELECT * FROM v",
+			"CREATE PROCEDURE p() DELETE FROM live.t; CREATE PROCEDURE IF NOT EXISTS p() SELECT 1; CALL p()",
 		} {
 			_, err := check(true, text)
 			require.ErrorContains(t, err, "changes database live", text)
@@ -85,8 +90,9 @@ func TestCheck(t *testing.T) {
 			"INSERT INTO t VALUES (1), (2 3)":                                     "^ERROR 1064",
 			"/*! INSERT INTO t VALUES (1), (2) */; /*! INSERT INTO t VALUES (1),": "^ERROR 1064.*end of the statement",
 			"CREATE PROCEDURE p() SELEC 1":                                        "^ERROR 1064",
-			"system rm x\n":                                                       "only when it is typed",
-			"source /missing.sql\n":                                               "missing.sql",
+			"-- MySQL dump 10.13\nINSERT INTO t VALUES (1), (2)":                  "truncated",
+			"system rm x\n":         "only when it is typed",
+			"source /missing.sql\n": "missing.sql",
 		} {
 			_, err := check(true, text)
 			require.Regexp(t, want, err, text)
@@ -104,6 +110,25 @@ func TestCheck(t *testing.T) {
 			"ran DROP for database old", "changed accounts or settings of the cluster", "also reads or refers to database live",
 			"runs unchecked statements at line 3, which may have changed any database",
 		}, outline.Remarks(8, false))
+	})
+
+	t.Run("what runs later or elsewhere", func(t *testing.T) {
+		c.Exec("CREATE DATABASE shop", "CREATE TABLE shop.t (n INT)", "CREATE VIEW shop.v AS SELECT * FROM shop.t",
+			"CREATE TRIGGER shop.r BEFORE INSERT ON shop.t FOR EACH ROW SET @n = 1", "CREATE FUNCTION shop.f() RETURNS INT RETURN 1")
+		const unchecked = "runs unchecked statements at line 1"
+		for text, want := range map[string]string{
+			"CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DELETE FROM live.t": "created events that will change database live",
+			"-- MariaDB dump 10.19\nDROP TABLE t;\n":                       "may be truncated",
+			"-- MariaDB dump 10.19\nDROP TABLE t;\n-- Dump completed\n":    "^$",
+			"DELETE FROM v":            unchecked,
+			"INSERT INTO t VALUES (1)": unchecked,
+			"SELECT f()":               unchecked,
+			"DROP TABLE t; CREATE TABLE t (n INT); INSERT INTO t VALUES (ABS(1))": "^$",
+		} {
+			outline, err := check(true, text)
+			require.NoError(t, err, text)
+			require.Regexp(t, want, strings.Join(outline.Remarks(100, false), "\n"), text)
+		}
 	})
 }
 

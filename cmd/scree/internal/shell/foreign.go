@@ -13,18 +13,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// sampleBytes is how much of a dump is searched for the signs of its dialect.
-const sampleBytes = 256 << 10
-
-// textSample is an io.Writer that keeps the first sampleBytes.
-type textSample struct{ strings.Builder }
-
-// Write implements io.Writer.
-func (s *textSample) Write(p []byte) (int, error) {
-	s.Builder.Write(p[:min(len(p), sampleBytes-s.Len())])
-	return len(p), nil
-}
-
 // headerBytes is how much of a dump is searched for the name of its database system.
 const headerBytes = 2 << 10
 

@@ -13,6 +13,8 @@ import (
 type Outline struct {
 	facts []fact // in the order of the dump, each once
 	seen  map[fact]bool
+	// incomplete is set if the dump lacks the last line that its program writes.
+	incomplete bool
 }
 
 // fact is something that a dump does, first in the statement that has the given number, from 0.
@@ -30,6 +32,7 @@ const (
 	dropsDatabase
 	dropsTable
 	changesServer
+	schedulesChange
 	runsUnknown // the name is a line number
 )
 
@@ -50,6 +53,7 @@ func (o *Outline) add(statement, line int, r reach) {
 	add(changesDatabase, r.changed...)
 	add(namesDatabase, r.named...)
 	add(dropsDatabase, r.droppedDatabases...)
+	add(schedulesChange, r.scheduled...)
 	add(dropsTable, r.droppedTables...)
 	if r.server {
 		add(changesServer, "")
@@ -96,6 +100,10 @@ func (o *Outline) Remarks(n int, failed bool) (remarks []string) {
 	remark("ran DROP for %s", "database", o.names(dropsDatabase, n), len(o.facts))
 	if len(o.names(changesServer, n)) > 0 {
 		remarks = append(remarks, "changed accounts or settings of the cluster")
+	}
+	remark("created events that will change %s", "database", o.names(schedulesChange, n), len(o.facts))
+	if o.incomplete {
+		remarks = append(remarks, `may be truncated: it lacks the last line of a dump, "`+dumpTrailer+`"`)
 	}
 	changed := o.names(changesDatabase, n)
 	referred := slices.DeleteFunc(o.names(namesDatabase, n), func(name string) bool {

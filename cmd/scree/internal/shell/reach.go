@@ -26,11 +26,18 @@ type reach struct {
 	// droppedDatabases and droppedTables are the names in its DROP statements.
 	droppedDatabases, droppedTables []string
 	runs                            []object
-	server                          bool // it changes accounts or settings
-	unknown                         bool // it runs statements that the dumps do not show
+	scheduled                       []string // databases that its events will change
+	server                          bool     // it changes accounts or settings
+	unknown                         bool     // it runs statements that the dumps do not show
 }
 
-// object identifies a routine, or with the kind program.Trigger what a write to a table or view does. Names are in lower case.
+// The kinds of object for what a write to a table or view does, and what a read of a view does.
+const (
+	onWrite              = program.Trigger
+	onRead  program.Kind = "VIEW"
+)
+
+// object identifies a stored program, or a use of a table or view. Names are in lower case.
 type object struct {
 	kind program.Kind
 	name program.Name
@@ -50,7 +57,7 @@ func reachOf(node ast.StmtNode, current string) (r reach) {
 		r.named = append(r.named, cmp.Or(t.DB, current))
 	}
 	for _, t := range effect.WrittenTables(node) {
-		r.runs = append(r.runs, objectOf(program.Trigger, t, current))
+		r.runs = append(r.runs, objectOf(onWrite, t, current))
 	}
 	r.server = effect.ChangesAccounts(node) || effect.Of(node) == effect.DefinesSchema && len(targets) == 0
 	switch n := node.(type) {
@@ -71,10 +78,20 @@ func reachOf(node ast.StmtNode, current string) (r reach) {
 	case *ast.ExecuteStmt:
 		r.unknown = true
 	}
+	if _, creates := node.(*ast.CreateTableStmt); creates || effect.Of(node) != effect.DefinesSchema {
+		r.read(uses, current)
+	}
+	return r
+}
+
+// read adds the functions and views that a statement evaluates.
+func (r *reach) read(uses *program.Uses, current string) {
 	for _, f := range uses.Functions {
 		r.runs = append(r.runs, objectOf(program.Function, f, current))
 	}
-	return r
+	for _, t := range uses.Tables {
+		r.runs = append(r.runs, objectOf(onRead, t, current))
+	}
 }
 
 func setsGlobally(n *dialect.SetStmt) bool {
@@ -87,19 +104,35 @@ func (r *reach) call(procedure program.Name, current string) {
 
 func (r *reach) join(other reach) {
 	r.changed, r.named, r.runs = append(r.changed, other.changed...), append(r.named, other.named...), append(r.runs, other.runs...)
+	r.scheduled = append(r.scheduled, other.scheduled...)
 	r.droppedDatabases = append(r.droppedDatabases, other.droppedDatabases...)
 	r.droppedTables = append(r.droppedTables, other.droppedTables...)
 	r.server, r.unknown = r.server || other.server, r.unknown || other.unknown
 }
 
 // programs has the reach of stored programs and views. The zero value is empty.
+//
+// An object's reach only grows. Whether a later definition replaces an earlier one depends on the cluster, as with IF NOT EXISTS.
 type programs map[object]reach
 
-func (p *programs) set(o object, r reach) {
+func (p *programs) add(o object, r reach) {
 	if *p == nil {
 		*p = programs{}
 	}
-	(*p)[o] = r
+	all := (*p)[o]
+	all.join(r)
+	(*p)[o] = all
+}
+
+// rename lets the tables of a RENAME or ALTER TABLE stand for each other, so that triggers and views follow their new names.
+func (p *programs) rename(tables []program.Name, current string) {
+	for i := 1; i < len(tables); i++ {
+		for _, kind := range []program.Kind{onWrite, onRead} {
+			a, b := objectOf(kind, tables[i-1], current), objectOf(kind, tables[i], current)
+			p.add(a, reach{runs: []object{b}})
+			p.add(b, reach{runs: []object{a}})
+		}
+	}
 }
 
 // define records a stored program, and returns the reach of its body. It fails for a syntax error. Other errors may be due to the
@@ -132,10 +165,7 @@ func (p *programs) define(h *program.Header, current string, mode sqlMode) (body
 	for _, procedure := range compiled.Uses.Procedures {
 		body.call(procedure, o.name.DB)
 	}
-	if h.Kind == program.Trigger { // a table can have several
-		body.join((*p)[o])
-	}
-	p.set(o, body)
+	p.add(o, body)
 	return body, nil
 }
 
@@ -151,13 +181,16 @@ func rowColumns(body string, mode sqlMode) (columns []*program.Variable) {
 	return columns
 }
 
-// defineView records that a write to a view may change the tables of its query.
+// defineView records that a write to a view may change the tables of its query, and that any use runs its functions.
 func (p *programs) defineView(n *dialect.CreateViewStmt, current string) {
-	var r reach
-	for _, t := range program.UsesOf(n.Select).Tables {
-		r.changed, r.runs = append(r.changed, cmp.Or(t.DB, current)), append(r.runs, objectOf(program.Trigger, t, current))
+	var read, write reach
+	uses, name := program.UsesOf(n.Select), program.Name{DB: n.ViewName.Schema.O, Name: n.ViewName.Name.O}
+	read.read(uses, current)
+	for _, t := range uses.Tables {
+		write.changed, write.runs = append(write.changed, cmp.Or(t.DB, current)), append(write.runs, objectOf(onWrite, t, current))
 	}
-	p.set(objectOf(program.Trigger, program.Name{DB: n.ViewName.Schema.O, Name: n.ViewName.Name.O}, current), r)
+	p.add(objectOf(onRead, name, current), read)
+	p.add(objectOf(onWrite, name, current), write)
 }
 
 // expand adds to r the reach of the programs that it runs. A procedure that no dump defines may change its own database.
