@@ -72,7 +72,7 @@ func appendRows(rows []string, r arrow.Record) []string {
 	for i := range int(r.NumRows()) {
 		var cells []string
 		for _, col := range r.Columns() {
-			cells = append(cells, col.ValueStr(i))
+			cells = append(cells, strings.Clone(col.ValueStr(i))) // it aliases the record
 		}
 		rows = append(rows, strings.Join(cells, " "))
 	}
