@@ -27,8 +27,10 @@ type span struct{ lo, hi origin }
 func exactly(o origin) span { return span{o, o} }
 
 // agrees reports whether the two clocks can be within MaxOffset of each other.
-func (s span) agrees(other span) bool {
-	return s.lo <= other.hi+MaxOffset && other.lo <= s.hi+MaxOffset
+func (s span) agrees(other span) bool { return s.within(other, MaxOffset) }
+
+func (s span) within(other span, d time.Duration) bool {
+	return s.lo <= other.hi+d && other.lo <= s.hi+d
 }
 
 func (s span) nearest(o origin) origin { return min(max(o, s.lo), s.hi) }
@@ -67,6 +69,8 @@ type verdict struct {
 	// agreed is set if a majority has confirmed now, at present or earlier. now then equals reached.
 	agreed bool
 	votes  int // see opinion
+	// clocks are those that take part, in ascending order, if there are several and no majority has ever agreed.
+	clocks []span
 }
 
 // record stores the reading of a voter. The caller holds mu, and calls decide.
@@ -182,7 +186,7 @@ func (b *ballot) decide() verdict {
 		return verdict{state: Unknown, now: b.own, reached: b.own}
 	}
 	clocks := b.clocks()
-	v := verdict{state: Unconfirmed, now: b.own, reached: min(b.own, clocks[(len(clocks)-1)/2].hi)}
+	v := verdict{state: Unconfirmed, now: b.own, reached: min(b.own, clocks[(len(clocks)-1)/2].hi), clocks: clocks}
 	if late := b.floor - MaxOffset; b.own < late && clocks[len(clocks)-1].hi >= late {
 		v.state, v.now = Outlier, b.floor
 	}

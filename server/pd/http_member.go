@@ -57,7 +57,7 @@ func (s *Server) serveReady(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this placement driver is about to stop", http.StatusServiceUnavailable)
 		return
 	}
-	err := s.o.Clock.Check()
+	err := s.checkClock()
 	if err == nil {
 		err = s.Ready(r.Context())
 	}

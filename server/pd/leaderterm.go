@@ -24,8 +24,8 @@ type leaderTerm struct {
 	over       chan struct{} // closed when the term ends
 	// gcProposals is unbuffered, and read by Server.followGCProposals.
 	gcProposals chan gcProposal
-	// expectsClocks is set until awaitClocks has waited.
-	expectsClocks atomic.Bool
+	// expectsClocks is set until awaitClocks has waited. tied is set while it waits for the end of a tie.
+	expectsClocks, tied atomic.Bool
 
 	mu sync.Mutex
 	// streams holds each store's current region heartbeat stream, for sending operators that are not replies to a heartbeat.

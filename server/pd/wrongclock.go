@@ -2,6 +2,7 @@ package pd
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"time"
@@ -15,12 +16,26 @@ import (
 //
 // A sole member starts before any store can compare clocks with it, and cannot distinguish a long downtime from a wrong clock. Its
 // first timestamp therefore waits briefly for another machine. If none answers, timestamps continue from the stored bound.
+//
+// Two clocks that differ widely after a downtime leave the time open. Timestamps from the earlier one would jump once a majority
+// agrees, and everything that has been written meanwhile would age at once. The first timestamp therefore waits for a decision.
 const (
 	// clocksWait bounds that wait. Processes send their clocks every second, except those of release 0.7.
 	clocksWait = 2 * time.Second
 	// soleJumpMax is how far timestamps may jump by this machine's clock alone, if the cluster has others.
 	soleJumpMax = time.Minute
 )
+
+var errClocksTied = errors.New("no timestamps are issued: the machines' clocks differ by more than a minute, " +
+	"and no majority decides; correct the wrong clock, or start another machine")
+
+// checkClock returns an error if this machine's clock is wrong, or if it leads and waits for the end of a tie.
+func (s *Server) checkClock() error {
+	if term := s.service.lead.Load(); term != nil && term.tied.Load() {
+		return errClocksTied
+	}
+	return s.o.Clock.Check()
+}
 
 func (s *Server) clocks() Clock {
 	c := ClockOf(s.o.Now)
@@ -70,7 +85,7 @@ func (c *Core) remoteStores() (exist, heard bool) {
 func (c *Core) expectClocks(mayHold bool) bool {
 	state := c.clock.Cluster.State()
 	if c.clock.Cluster == nil || state != clusterclock.Alone {
-		return state == clusterclock.Unknown
+		return c.clock.Cluster != nil && state != clusterclock.Confirmed
 	}
 	exist, _ := c.remoteStores()
 	if exist && mayHold && c.oracle.firstJump() > soleJumpMax {
@@ -95,14 +110,21 @@ func (c *Core) reviewHold() {
 	}
 }
 
-// awaitClocks waits for another machine's clock if timestamps are about to jump.
+// awaitClocks waits for another machine's clock if timestamps are about to jump, and for the end of a tie.
 func (r *leaderTerm) awaitClocks(ctx context.Context) error {
 	if r.oracle.firstJump() > clusterclock.MaxOffset {
 		waiting, cancel := context.WithTimeout(ctx, clocksWait)
 		defer cancel()
 		r.clock.Cluster.AwaitOthers(waiting)
 	}
+	if r.clock.Cluster.Undecidable(r.oracle.boundTime()) && r.tied.CompareAndSwap(false, true) {
+		r.log.Error(errClocksTied.Error())
+	}
+	if r.tied.Load() {
+		r.clock.Cluster.AwaitDecision(ctx)
+	}
 	if ctx.Err() == nil {
+		r.tied.Store(false)
 		r.expectsClocks.Store(false)
 	}
 	return ctx.Err()

@@ -147,3 +147,30 @@ func TestSoleDriverHoldsTimestampsUntilStoresRun(t *testing.T) {
 		require.WithinDuration(t, time.Now().Add(month), time.UnixMilli(ts.Physical()), time.Second)
 	})
 }
+
+// After a downtime, two clocks that differ widely give no timestamp until a third one decides. After a quick restart they do.
+func TestTieAfterDowntimeWaitsForMajority(t *testing.T) {
+	for _, skew := range []time.Duration{3 * time.Hour, -3 * time.Hour, -month} {
+		for _, downtime := range []time.Duration{time.Second, 24 * time.Hour} {
+			synctest.Test(t, func(t *testing.T) {
+				r := newClockRig(t)
+				r.startDriver(0)
+				r.requireRightTime()
+				r.driver.Stop()
+				time.Sleep(downtime)
+				r.startDriver(0)
+				r.network.Start(t, "s1:1", skew)
+				r.tick()
+				require.True(t, r.core.expectClocks(true))
+				term, done := newLeaderTerm(r.core, nil), make(chan error, 1)
+				go func() { done <- term.awaitClocks(t.Context()) }()
+				r.tick()
+				require.Equal(t, downtime > time.Minute, len(done) == 0, "waiting after %v with %v", downtime, skew)
+				r.network.Start(t, "s2:1", 0)
+				require.NoError(t, <-done)
+				r.tick()
+				r.requireRightTime()
+			})
+		}
+	}
+}
