@@ -9,12 +9,22 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/invariants"
 )
 
 // These tests show that the work for a statement grows no faster than its text and its data. They measure allocations.
 
+// withoutInvariants disables the assertions, which copy every batch, until restore is called.
+func withoutInvariants() (restore func()) {
+	enabled := invariants.Enabled
+	invariants.Enabled = false
+	return func() { invariants.Enabled = enabled }
+}
+
 // allocated returns the bytes that f allocates.
 func allocated(f func()) float64 {
+	defer withoutInvariants()()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	f()
@@ -261,6 +271,7 @@ func TestChainOfJoinsPassesItsRowOn(t *testing.T) {
 			require.Equal(t, []string{numbered(n, "\t", "n%[2]d")}, rows)
 			q, err := w.plan(text(n, 0))
 			require.NoError(t, err)
+			defer withoutInvariants()()
 			return testing.AllocsPerRun(1, func() {
 				op, err := q.Open(t.Context(), w)
 				require.NoError(t, err)
