@@ -522,3 +522,17 @@ OK, 4 rows affected
 2	14	2
 4	4	7
 8	8	14
+
+# A total of whole partitions needs no sort, but the window that shares its sort does.
+sql
+CREATE TABLE shared_sort (id INT PRIMARY KEY, k INT);
+INSERT INTO shared_sort WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 40) SELECT i, i % 2 FROM n;
+ANALYZE TABLE shared_sort;
+SELECT k, MAX(total), MAX(running) FROM (SELECT k, COUNT(*) OVER (PARTITION BY k) total,
+  COUNT(*) OVER (PARTITION BY k ROWS UNBOUNDED PRECEDING) running FROM shared_sort) x GROUP BY k ORDER BY k;
+----
+OK, 0 rows affected
+OK, 40 rows affected
+OK, 0 rows affected
+0	20	20
+1	20	20

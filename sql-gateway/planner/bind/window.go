@@ -380,12 +380,15 @@ func (w *windowing) place(node logical.Node) logical.Node {
 	left := slices.Clone(w.nodes)
 	slices.SortStableFunc(left, func(a, b *logical.Window) int { return len(b.SortItems()) - len(a.SortItems()) })
 	var sorted []logical.OrderItem
+	var aboveSort *logical.Window
 	for len(left) > 0 {
 		i := max(slices.IndexFunc(left, func(n *logical.Window) bool { return logical.BeginsWith(sorted, n.SortItems()) }), 0)
 		n := left[i]
 		left = slices.Delete(left, i, i+1)
 		if by := n.SortItems(); !logical.BeginsWith(sorted, by) {
-			node, sorted = &logical.Sort{Child: node, By: by}, by
+			node, sorted, aboveSort = &logical.Sort{Child: node, By: by}, by, n
+		} else if len(by) > 0 {
+			aboveSort.SharesSort = true
 		}
 		n.Child = node
 		node = n

@@ -18,6 +18,8 @@ type Window struct {
 	Order     []OrderItem
 	Frame     *Frame // nil: the default, or functions that have none
 	Funcs     []*WindowFunc
+	// SharesSort is set if a window above relies on the sort below this one.
+	SharesSort bool
 }
 
 // WindowFunc is one function of a Window. Counts (of LEAD, NTILE ...) are constants among the arguments.

@@ -67,7 +67,7 @@ const partitionSize = 4
 
 // needsNoOrder tells windows whose functions aggregate whole partitions.
 func (pl *Planner) needsNoOrder(n *logical.Window, rows float64) bool {
-	if len(n.Partition) == 0 || len(n.Order) > 0 || n.Frame != nil {
+	if len(n.Partition) == 0 || len(n.Order) > 0 || n.Frame != nil || n.SharesSort {
 		return false
 	}
 	for _, k := range n.Partition {

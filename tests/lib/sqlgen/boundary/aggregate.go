@@ -144,7 +144,8 @@ func (g *Generator) window(from source, partition string) value {
 		g.extension = g.extension || nulls != ""
 		return v.with(pick(g, "FIRST_VALUE(%s)", "LAST_VALUE(%s)", "NTH_VALUE(%s, 2)")+"%s%s", v, nulls, rows)
 	case 5, 6:
-		return g.aggregate(from, " OVER ("+pick(g, partition, byPeers)+")")
+		whole := partition + " ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING"
+		return g.aggregate(from, " OVER ("+pick(g, partition, partition, whole, byPeers)+")")
 	case 7, 8:
 		key := g.column(s, func(v value) bool { return v.isSmall() || v.class == date })
 		offset, unit := func(n int) string { return fmt.Sprint(n) }, pick(g, "SECOND", "HOUR", "DAY", "MONTH")
