@@ -71,6 +71,43 @@ func TestDuplicatesLeaveNoGapWithinInsert(t *testing.T) {
 	require.Equal(t, "1000 1000", queryString(t, conn, "select concat(count(*), ' ', max(id)) from t"), "over several chunks")
 }
 
+// Only a row that is stored uses a value up or moves the counter. The results are those of MySQL 9.7.
+func TestAutoIncrementFollowsStoredRows(t *testing.T) {
+	parallel(t)
+	conn := mustLogin(t, serverOf(t), "root", "", "test")
+	const rows = "select group_concat(id, ':', u order by id separator ' ') from t"
+	const update = " on duplicate key update "
+	for _, c := range []struct{ statement, want, refusal string }{
+		{"insert into t (u) values (1), (2), (3)" + update + "id = 3", "1:1 2:2", "1869"},
+		{"insert ignore into t (u) values (1), (3), (4)" + update + "id = 4", "1:1 2:2", "1869"},
+		{"insert into t (u) values (1), (3), (2), (4), (5)" + update + "id = id + 100", "3:3 4:4 5:5 101:1 102:2", ""},
+		{"insert into t values (5, 1), (null, 11), (null, 2), (6, 13)" + update + "u = u + 20", "1:21 2:22 3:11 6:13", ""},
+		{"insert into t values (3, 2), (null, 11), (4, 1)" + update + "u = u + 20", "1:21 2:22 3:11", ""},
+		{"insert into t values (null, 1), (null, 11), (3, 12)" + update + "u = u + 20", "1:21 2:2 3:31", ""},
+		{"insert into t values (1, 1), (null, 3)" + update + "id = 50", "2:2 50:1 51:3", ""},
+		{"insert into t values (null, 3), (1, 1), (null, 4)" + update + "id = 50", "2:2 3:3 4:4 50:1", ""},
+		{"insert ignore into t values (null, 1), (9, 2), (null, 3)", "1:1 2:2 3:3", ""},
+		{"insert into t values (null, 3), (4, 4), (null, 5), (10, 6), (null, 7)", "1:1 2:2 3:3 4:4 5:5 10:6 11:7", ""},
+		{"replace into t values (null, 1), (4, 2), (null, 3)", "3:1 4:2 5:3", ""},
+		{"set insert_id = 10; insert ignore into t (u) values (1), (8), (9)", "1:1 2:2 10:8 11:9", ""},
+		{"set insert_id = 2; replace into t (u) values (7)", "1:1 2:2", "1062"},
+	} {
+		runAll(t, conn, "create table t (id int primary key auto_increment, u int unique)", "insert into t values (1, 1), (2, 2)")
+		statements := strings.Split(c.statement, ";")
+		runAll(t, conn, statements[:len(statements)-1]...)
+		if _, err := conn.ExecContext(t.Context(), statements[len(statements)-1]); c.refusal == "" {
+			require.NoError(t, err, c.statement)
+		} else {
+			require.ErrorContains(t, err, "Error "+c.refusal, c.statement)
+		}
+		require.Equal(t, c.want, queryString(t, conn, rows), c.statement)
+		runAll(t, conn, "set insert_id = 0", "admin check table t", "drop table t")
+	}
+	runAll(t, conn, "create table t (id int auto_increment, u int, primary key (id, u)) "+
+		"partition by list (u) (partition p values in (0, 1))", "insert ignore into t (u) values (9), (1), (9), (0)")
+	require.Equal(t, "1:1 2:0", queryString(t, conn, rows), "rows without a partition")
+}
+
 // Statements that conflict on a row, and so may run again, leave no gap.
 func TestConflictsLeaveNoAutoIncrementGap(t *testing.T) {
 	parallel(t)

@@ -6,31 +6,26 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// addShardBits sets the shard bits in the generated values of an AUTO_RANDOM column. All rows get the same random shard. last is
-// the largest generated value. Plain AUTO_INCREMENT values are left unchanged.
-func (tg *target) addShardBits(rows [][]datum.Datum, last uint64) error {
+// shardBits returns random shard bits for the reserved values of an AUTO_RANDOM column, of which last is the largest. It returns 0
+// for a plain AUTO_INCREMENT column.
+func (tg *target) shardBits(last uint64) (uint64, error) {
 	f := tg.fields[tg.autoInc]
 	a := f.AutoRandom
 	if a == nil {
-		return nil
+		return 0, nil
 	}
 	bits := a.NumberBits(column.IsUnsigned(f.ft))
 	if last>>bits != 0 {
-		return errorf(mysql.ErrAutoincReadFailed)
+		return 0, errorf(mysql.ErrAutoincReadFailed)
 	}
 	random := rand.Uint64
 	if e := tg.env.Plan.Expr; e != nil && e.Random != nil {
 		random = e.Random
 	}
-	shard := random() & (1<<a.Shard - 1) << bits
-	for _, r := range rows {
-		r[tg.autoInc] = autoIncDatum(f, AutoIncrementValue(r[tg.autoInc])|shard)
-	}
-	return nil
+	return random() & (1<<a.Shard - 1) << bits, nil
 }
 
 // checkExplicit rejects an explicit value for an AUTO_RANDOM column unless the session allows it. It returns the value without its

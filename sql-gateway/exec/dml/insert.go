@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,25 +31,26 @@ const ChunkRows = 1024
 
 // inserter writes rows of a statement chunk by chunk.
 type inserter struct {
-	env      *Env
-	tg       *target
-	maker    *rowMaker
-	dup      onDuplicate
-	update   *dupUpdater        // for dupUpdate
-	inView   *exec.RowEvaluator // for dupReplace: finds a row in the view, once a row has needed it
-	res      *Result
-	rows     [][]datum.Datum // of the chunk
-	source   [][]datum.Datum // for update: what it reads of the rows of a SELECT, for each of rows
-	slab     []datum.Datum
-	numbered []bool                 // which of rows got their AUTO_INCREMENT value here
-	encoded  []EncodedRow           // of writeChecked, and of what may move to a stage
-	ahead    []EncodedRow           // the keys of rows, if they were made before
-	sink     func(EncodedRow) error // nil: rows go to the transaction
-	retain   bool                   // writePlain fills encoded, too
-	together bool                   // rows have met others of the statement: it goes on without commits under way
-	seen     uint64                 // rows so far
-	copies   uint64                 // rows that met a duplicate
-	gone     uint64                 // rows that REPLACE deleted
+	env        *Env
+	tg         *target
+	maker      *rowMaker
+	dup        onDuplicate
+	update     *dupUpdater        // for dupUpdate
+	inView     *exec.RowEvaluator // for dupReplace: finds a row in the view, once a row has needed it
+	res        *Result
+	rows       [][]datum.Datum // of the chunk
+	source     [][]datum.Datum // for update: what it reads of the rows of a SELECT, for each of rows
+	slab       []datum.Datum
+	numbered   []bool                 // which of rows get their AUTO_INCREMENT value here
+	unnumbered int                    // how many of those have yet to take it
+	encoded    []EncodedRow           // of writeChecked, and of what may move to a stage
+	ahead      []EncodedRow           // the keys of rows, if they were made before
+	sink       func(EncodedRow) error // nil: rows go to the transaction
+	retain     bool                   // writePlain fills encoded, too
+	together   bool                   // rows have met others of the statement: it goes on without commits under way
+	seen       uint64                 // rows so far
+	copies     uint64                 // rows that met a duplicate
+	gone       uint64                 // rows that REPLACE deleted
 }
 
 // newInserter expects about rows rows, 0 if that is not known.
@@ -104,19 +106,24 @@ func (in *inserter) write(ctx context.Context) error {
 }
 
 func (in *inserter) writeRows(ctx context.Context) error {
-	in.numbered = in.numbered[:0]
+	in.numbered, in.unnumbered = in.numbered[:0], 0
 	for _, r := range in.rows {
-		in.numbered = append(in.numbered, in.tg.autoInc >= 0 && in.tg.wantsNumber(r))
+		wants := in.tg.autoInc >= 0 && in.tg.wantsNumber(r)
+		if in.numbered = append(in.numbered, wants); wants {
+			in.unnumbered++
+		}
 	}
-	if err := in.tg.numberRows(ctx, in.rows); err != nil {
-		return err
+	var err error
+	if in.numbersLate() {
+		err = in.numberProvisionally(ctx)
+	} else if err = in.numberRows(ctx); err == nil {
+		err = in.dropUnroutable()
 	}
-	if err := in.dropUnroutable(); err != nil {
+	if err != nil {
 		return err
 	}
 	rowID := int64(0)
 	if len(in.ahead) == 0 {
-		var err error
 		if rowID, err = in.tg.rowIDs(ctx, len(in.rows)); err != nil {
 			return err
 		}
@@ -172,9 +179,7 @@ func (in *inserter) wrote(r []datum.Datum, generated bool) {
 		return
 	}
 	id := AutoIncrementValue(r[in.tg.autoInc])
-	if in.res.LastNumber = id; generated {
-		in.tg.unused.dropThrough(id)
-	}
+	in.res.LastNumber = id
 	if generated && in.res.LastInsertID == 0 {
 		in.res.LastInsertID = id
 	}
@@ -201,11 +206,17 @@ func (in *inserter) count(affected uint64, delta int64) {
 func (in *inserter) writeChecked(ctx context.Context, rowID int64) error {
 	rows := slices.Grow(in.encoded[:0], len(in.rows))[:len(in.rows)]
 	in.encoded = rows
+	late, unroutable := in.numbersLate(), false
 	for i := range in.rows {
 		var err error
-		if rows[i], err = in.encode(i, rowID); err != nil {
+		if rows[i], err = in.encode(i, rowID); late && noPartitionError(err) != nil {
+			rows[i], unroutable = EncodedRow{}, true
+		} else if err != nil {
 			return err
 		}
+	}
+	if unroutable {
+		rows = slices.DeleteFunc(slices.Clone(rows), lacksKeys)
 	}
 	known, err := newLookup(ctx, in.tg, rows)
 	if errors.Is(err, errUnsettled) {
@@ -216,12 +227,14 @@ func (in *inserter) writeChecked(ctx context.Context, rowID int64) error {
 	if err != nil {
 		return err
 	}
-	for i := range rows {
-		if err := in.writeNumbered(ctx, known, i, rowID); err != nil {
-			return err
+	for i := 0; i < len(in.rows) && err == nil; i++ {
+		if late {
+			err = in.writeInTurn(ctx, known, i, rowID)
+		} else {
+			err = in.writeRow(ctx, known, i, in.tg.put)
 		}
 	}
-	return nil
+	return err
 }
 
 // flush commits what is buffered, in the background where that can be done and helps.
@@ -263,8 +276,8 @@ func (tg *target) replacesInPlace() bool {
 		!tg.triggers.fires(schema.Before, schema.OnDelete) && !tg.triggers.fires(schema.After, schema.OnDelete)
 }
 
-// writeRow writes row i of the chunk, or does what is to happen where its key is taken.
-func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
+// writeRow writes row i of the chunk with put, or does what is to happen where its key is taken.
+func (in *inserter) writeRow(ctx context.Context, known *lookup, i int, put func(context.Context, *EncodedRow) error) error {
 	e, r, deleted := &in.encoded[i], in.rows[i], uint64(0)
 	unchanged := false // REPLACE found an identical row
 	for {
@@ -275,13 +288,17 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 		if c == nil {
 			break
 		}
-		if in.dup == dupError || in.dup == dupIgnore { // the others change the row, and so lock it
+		dup := in.dup
+		if in.collides(i, c) {
+			dup = dupError
+		}
+		if dup == dupError || dup == dupIgnore { // the others change the row, and so lock it
 			in.env.readDuplicate(c)
 		}
 		if refused, err := in.tg.violationBefore(ctx, nil, e, c.index); refused != nil || err != nil {
 			return in.tg.errorOrWarn(refused, err)
 		}
-		switch in.dup {
+		switch dup {
 		case dupError:
 			return in.tg.duplicate(c.index, r)
 		case dupIgnore:
@@ -298,7 +315,7 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 			if len(in.source) > 0 {
 				source = in.source[i]
 			}
-			return in.update.apply(ctx, known, c, r, source)
+			return in.update.apply(ctx, known, c, r, source, in.numbered[i])
 		}
 		was, old, err := known.row(c)
 		if err == nil {
@@ -313,9 +330,14 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int) error {
 		}
 		deleted++
 	}
-	done, err := in.tg.tryChange(func() error { return in.tg.put(ctx, e) })
+	done, err := in.tg.tryChange(func() error { return put(ctx, e) })
 	if err != nil || !done {
 		return err
+	}
+	if in.numbersLate() {
+		if err := in.tg.noteInserted(ctx, positive(in.tg.fields[in.tg.autoInc], r[in.tg.autoInc])); err != nil {
+			return err
+		}
 	}
 	if unchanged {
 		deleted = 0
@@ -407,7 +429,7 @@ func insert(ctx context.Context, env *Env, stmt *ast.InsertStmt, plan *planner.P
 	default:
 		err = in.fromValues(ctx, stmt.Lists)
 	}
-	if err == nil {
+	if err = cmp.Or(err, tg.raiseCounter(ctx)); err == nil {
 		err = env.Returning.finish()
 	}
 	if err != nil {

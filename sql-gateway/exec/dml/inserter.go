@@ -38,8 +38,14 @@ func NewInserter(b *RowBuilder, handling ast.OnDuplicateKeyHandlingType, retain 
 // encoded form of every row.
 func (w *Inserter) Write(ctx context.Context, rows [][]datum.Datum, keys []EncodedRow) error {
 	w.in.rows, w.in.ahead = rows, keys
-	return w.in.write(ctx)
+	if err := w.in.write(ctx); err != nil || w.in.env.Flush == nil {
+		return err
+	}
+	return w.RaiseCounter(ctx) // the caller may commit after any chunk
 }
+
+// RaiseCounter moves the table's AUTO_INCREMENT counter past the rows written so far. It must be called before the statement ends.
+func (w *Inserter) RaiseCounter(ctx context.Context) error { return w.in.tg.raiseCounter(ctx) }
 
 // Encoded returns the keys of the chunk that was last written to the transaction. They are valid until the next Write.
 func (w *Inserter) Encoded() []EncodedRow { return w.in.encoded }

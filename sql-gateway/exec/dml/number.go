@@ -12,58 +12,119 @@ import (
 
 type fieldType = tipb.FieldType
 
-// numberRows gives AUTO_INCREMENT values to the rows that ask for one, in order, and makes later values greater than those
-// that rows bring with them.
-func (tg *target) numberRows(ctx context.Context, rows [][]datum.Datum) error {
+// A statement reserves AUTO_INCREMENT values for a chunk at a time. A row takes the least of them when it is its turn, and only a
+// row that is stored uses a value up or moves the counter. So a generated value is never one that the statement has stored, and
+// the value of a row that is not inserted passes to the next one, as in MySQL.
+//
+// The counter learns of stored values late: before the next reservation, after ChunkRows of them, and before the statement ends
+// or commits. Nothing else in the statement generates values meanwhile, since its triggers and functions may not write the table.
+
+// numberRows numbers a chunk whose rows are all stored unless the statement fails.
+func (in *inserter) numberRows(ctx context.Context) error {
+	tg := in.tg
 	if tg.autoInc < 0 {
 		return nil
 	}
-	for i := 0; i < len(rows); {
-		run := i
-		for run < len(rows) && tg.wantsNumber(rows[run]) {
-			run++
+	for i, r := range in.rows {
+		var v uint64
+		var err error
+		if in.numbered[i] {
+			v, err = in.takeNumber(ctx, r)
+		} else {
+			v, err = tg.checkExplicit(positive(tg.fields[tg.autoInc], r[tg.autoInc]))
 		}
-		if run > i {
-			if err := tg.generate(ctx, rows[i:run]); err != nil {
-				return err
-			}
-			i = run
-			continue
+		if err == nil {
+			err = tg.noteInserted(ctx, v)
 		}
-		var greatest uint64
-		for ; i < len(rows) && !tg.wantsNumber(rows[i]); i++ {
-			given, err := tg.checkExplicit(positive(tg.fields[tg.autoInc], rows[i][tg.autoInc]))
-			if err != nil {
-				return err
-			}
-			greatest = max(greatest, given)
-		}
-		if err := tg.skipTo(ctx, greatest); err != nil {
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// skipTo makes later AUTO_INCREMENT values greater than one that the statement has been given.
-func (tg *target) skipTo(ctx context.Context, given uint64) error {
-	if given == 0 {
-		return nil
+// takeNumber gives r the least reserved value, which stays reserved until a row is stored with it. The result has no shard bits.
+func (in *inserter) takeNumber(ctx context.Context, r []datum.Datum) (uint64, error) {
+	tg, f := in.tg, in.tg.fields[in.tg.autoInc]
+	if tg.numbers == nil || tg.numbers.count() == 0 {
+		if err := tg.reserve(ctx, in.unnumbered); err != nil {
+			return 0, err
+		}
 	}
-	tg.unused.dropThrough(given)
-	return tg.env.IDs.BumpAutoInc(ctx, tg.table, given)
+	in.unnumbered--
+	n := tg.numbers
+	v := n.at(0)
+	if column.KindOf(f.ft) != column.Float64 && v > f.MaxInteger() {
+		return 0, errorf(mysql.ErrAutoincReadFailed)
+	}
+	n.begun, r[tg.autoInc] = true, autoIncDatum(f, v)
+	if v != n.insertID && f.AutoRandom != nil {
+		r[tg.autoInc] = autoIncDatum(f, v|n.shard)
+	}
+	return v, nil
 }
 
-// advanceAutoInc makes later AUTO_INCREMENT values greater than the one that an update has assigned to a row.
-func (tg *target) advanceAutoInc(ctx context.Context, was, now []datum.Datum) error {
+// noteInserted records the AUTO_INCREMENT value of a new row. Later rows get greater ones.
+func (tg *target) noteInserted(ctx context.Context, v uint64) error {
+	if tg.numbers != nil {
+		tg.numbers.drop(0, v)
+	}
+	return tg.noteStored(ctx, v)
+}
+
+// noteUpdated records the AUTO_INCREMENT value that an update has assigned to a row. As in MySQL, a statement that has begun to
+// number rows goes on with its other reserved values.
+func (tg *target) noteUpdated(ctx context.Context, was, now []datum.Datum) error {
+	v := tg.assignedNumber(was, now)
+	if tg.numbers == nil || !tg.numbers.begun {
+		return tg.noteInserted(ctx, v)
+	}
+	tg.numbers.drop(v, v)
+	return tg.noteStored(ctx, v)
+}
+
+// assignedNumber returns the AUTO_INCREMENT value of now if it is positive and not that of was, and otherwise 0.
+func (tg *target) assignedNumber(was, now []datum.Datum) uint64 {
 	if tg.autoInc < 0 {
-		return nil
+		return 0
 	}
 	f, d := tg.fields[tg.autoInc], now[tg.autoInc]
 	if f.AutoRandom != nil || d.IsNull() || sameDatum(f, was[tg.autoInc], d) {
+		return 0
+	}
+	return positive(f, d)
+}
+
+// storedNumbers tracks how far the table's counter is behind the AUTO_INCREMENT values that a statement has stored.
+type storedNumbers struct {
+	greatest uint64
+	passed   uint64 // the counter is known to be above it
+	waiting  int    // values above passed
+}
+
+func (tg *target) noteStored(ctx context.Context, v uint64) error {
+	s := &tg.given
+	if s.greatest = max(s.greatest, v); v > s.passed {
+		s.waiting++
+	}
+	// Triggers may wait for locks. The first value, which is the only one of most statements, does not wait with them.
+	if s.waiting < ChunkRows && (tg.triggers == nil || s.passed > 0) {
 		return nil
 	}
-	return tg.skipTo(ctx, positive(f, d))
+	return tg.raiseCounter(ctx)
+}
+
+// raiseCounter makes the values that any statement reserves from now on greater than those that this one has stored.
+func (tg *target) raiseCounter(ctx context.Context) error {
+	s := &tg.given
+	if s.greatest <= s.passed {
+		return nil
+	}
+	if err := tg.env.IDs.BumpAutoInc(ctx, tg.table, s.greatest); err != nil {
+		return err
+	}
+	s.passed, s.waiting = s.greatest, 0
+	return nil
 }
 
 // wantsNumber holds for NULL, and for 0 unless NO_AUTO_VALUE_ON_ZERO is set.
@@ -89,39 +150,6 @@ func positive(f *field, d datum.Datum) uint64 {
 	default:
 		return uint64(max(d.Int64(), 0))
 	}
-}
-
-func (tg *target) generate(ctx context.Context, rows [][]datum.Datum) error {
-	f := tg.fields[tg.autoInc]
-	if tg.numbers == nil {
-		tg.numbers = readAutoIncSettings(tg.env.Plan.Vars)
-	}
-	if given := tg.numbers.next; given != 0 && !tg.numbers.nextUsed {
-		tg.numbers.nextUsed = true
-		rows[0][tg.autoInc], rows = autoIncDatum(f, given), rows[1:]
-		if err := tg.skipTo(ctx, given); err != nil {
-			return err
-		}
-	}
-	for ; len(rows) > 0 && len(tg.unused) > 0; rows = rows[1:] {
-		rows[0][tg.autoInc] = autoIncDatum(f, tg.unused.pop())
-	}
-	n := uint64(len(rows))
-	if n == 0 {
-		return nil
-	}
-	first, step, err := tg.allocAutoInc(ctx, n)
-	if err != nil {
-		return err
-	}
-	last := first + (n-1)*step
-	if column.KindOf(f.ft) != column.Float64 && last > f.MaxInteger() {
-		return errorf(mysql.ErrAutoincReadFailed)
-	}
-	for i, r := range rows {
-		r[tg.autoInc] = autoIncDatum(f, first+uint64(i)*step)
-	}
-	return tg.addShardBits(rows, last)
 }
 
 func autoIncDatum(f *field, v uint64) datum.Datum {

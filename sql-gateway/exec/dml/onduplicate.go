@@ -89,8 +89,9 @@ func (u *dupUpdater) assign(was, r, source []datum.Datum) ([]datum.Datum, error)
 	return now, nil
 }
 
-// apply changes the row in the way of r, for which a SELECT has read source.
-func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, source []datum.Datum) error {
+// apply changes the row in the way of r, for which a SELECT has read source. numbered says that r has a generated
+// AUTO_INCREMENT value.
+func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, source []datum.Datum, numbered bool) error {
 	tg := u.in.tg
 	was, old, err := known.row(c)
 	if err != nil {
@@ -104,6 +105,9 @@ func (u *dupUpdater) apply(ctx context.Context, known *lookup, c *conflict, r, s
 	conv.SingleRow = conv.SingleRow || u.refusesNull
 	conv.AllowNull = tg.triggers.fires(schema.Before, schema.OnUpdate) // they may replace a NULL
 	now, err := u.assign(was, r, source)
+	if err == nil && numbered {
+		err = tg.checkAssignedNumber(was, now, r)
+	}
 	if err != nil {
 		return err
 	}

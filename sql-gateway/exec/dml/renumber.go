@@ -3,56 +3,108 @@ package dml
 import (
 	"context"
 	"slices"
+
+	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/codec/value"
 )
 
-// The rows of a chunk get their AUTO_INCREMENT values before it is known which of them are duplicates. As in MySQL, the value of a
-// row that is not inserted passes to the next one. The new rows of a statement thus have consecutive values, and a client can count
-// up from LAST_INSERT_ID().
+// codeAutoIncrementConflict is MySQL's ER_AUTO_INCREMENT_CONFLICT.
+const codeAutoIncrementConflict = 1869
 
-// numberQueue has the generated values of a statement that no row has yet, in ascending order.
-type numberQueue []uint64
+// Where a row may be skipped or become an update, its AUTO_INCREMENT value depends on what the rows before it did. The keys of the
+// chunk are then looked up with provisional values, and each row takes its value when it is written.
 
-func (q *numberQueue) pop() uint64 {
-	least := (*q)[0]
-	*q = slices.Delete(*q, 0, 1)
-	return least
+// numbersLate reports whether the rows of the chunk take their values in writeInTurn.
+func (in *inserter) numbersLate() bool {
+	tg := in.tg
+	return tg.autoInc >= 0 && in.dup != dupError && in.sink == nil && tg.fields[tg.autoInc].AutoRandom == nil
 }
 
-// dropThrough removes the values up to v.
-func (q *numberQueue) dropThrough(v uint64) {
-	n := 0
-	for n < len(*q) && (*q)[n] <= v {
-		n++
+// numberProvisionally gives the reserved values to the rows that ask for one, without using them up.
+func (in *inserter) numberProvisionally(ctx context.Context) error {
+	if in.unnumbered == 0 {
+		return nil
 	}
-	*q = slices.Delete(*q, 0, n)
+	tg, taken := in.tg, 0
+	if err := tg.reserve(ctx, in.unnumbered); err != nil {
+		return err
+	}
+	for i, r := range in.rows {
+		if in.numbered[i] {
+			r[tg.autoInc] = autoIncDatum(tg.fields[tg.autoInc], tg.numbers.at(taken))
+			taken++
+		}
+	}
+	return nil
 }
 
-// writeNumbered is writeRow with the least AUTO_INCREMENT value that is still unused, if row i has a generated one.
-func (in *inserter) writeNumbered(ctx context.Context, known *lookup, i int, rowID int64) error {
+// lacksKeys reports whether a row could not be encoded, because it has no partition.
+func lacksKeys(e EncodedRow) bool { return e.Record.Key == nil }
+
+// writeInTurn is writeRow for a row that gets its final value and partition first.
+func (in *inserter) writeInTurn(ctx context.Context, known *lookup, i int, rowID int64) (err error) {
 	tg, r := in.tg, in.rows[i]
-	if tg.autoInc < 0 || known.fresh && tg.keys == nil || tg.fields[tg.autoInc].AutoRandom != nil {
-		return in.writeRow(ctx, known, i)
-	}
-	f, unused := tg.fields[tg.autoInc], &tg.unused
-	own := positive(f, r[tg.autoInc])
-	if !in.numbered[i] || own == tg.numbers.next { // a given value may be in use
-		unused.dropThrough(own)
-		return in.writeRow(ctx, known, i)
-	}
-	// The value stays in the queue until the row is inserted. An update that assigns it to another row removes it too.
-	at, _ := slices.BinarySearch(*unused, own)
-	*unused = slices.Insert(*unused, at, own)
-	if least := (*unused)[0]; least != own {
-		// known may lack the new keys. They are free, unless the statement itself has written them.
-		r[tg.autoInc] = autoIncDatum(f, least)
-		if skips, err := tg.skipsUnroutable(r); skips || err != nil {
-			in.copies++
-			return err
-		}
-		var err error
-		if in.encoded[i], err = tg.encode(r, rowID+int64(i)); err != nil {
+	provisional := r[tg.autoInc]
+	if in.numbered[i] {
+		if _, err := in.takeNumber(ctx, r); err != nil {
 			return err
 		}
 	}
-	return in.writeRow(ctx, known, i)
+	if !lacksKeys(in.encoded[i]) && sameDatum(tg.fields[tg.autoInc], provisional, r[tg.autoInc]) {
+		return in.writeRow(ctx, known, i, tg.put)
+	}
+	if skips, err := tg.skipsUnroutable(r); skips || err != nil {
+		in.copies++
+		return err
+	}
+	if in.encoded[i], err = tg.encode(r, rowID+int64(i)); err != nil {
+		return err
+	}
+	known.fresh = false // a later row may be given this value
+	return in.writeRow(ctx, known, i, tg.putRenumbered)
+}
+
+// putRenumbered is put for a row whose keys were looked up with another AUTO_INCREMENT value. The stores check those that have
+// changed, since a concurrent statement may have been given the value.
+func (tg *target) putRenumbered(ctx context.Context, e *EncodedRow) error {
+	return tg.write(ctx, e, func(x Entry, index int) error {
+		if tg.hasNumber(index) {
+			return tg.insertEntry(x, index, e.row)
+		}
+		return tg.env.Txn.Set(x.Key, x.Value)
+	})
+}
+
+// hasNumber reports whether the AUTO_INCREMENT column is part of an index, or of the clustered key.
+func (tg *target) hasNumber(index int) bool {
+	if index == clustered {
+		return slices.Contains(tg.handles, tg.autoInc)
+	}
+	if index < 0 || index >= len(tg.indexes) {
+		return false
+	}
+	for _, part := range tg.indexes[index].Columns {
+		if part.Offset == tg.autoInc {
+			return true
+		}
+	}
+	return false
+}
+
+// collides reports whether row i meets another row only because of its generated value. That is an error, and no reason to skip
+// the row or to change the other one. As in MySQL, the value of insert_id counts as given, except in REPLACE.
+func (in *inserter) collides(i int, c *conflict) bool {
+	tg := in.tg
+	return in.numbered[i] && tg.hasNumber(c.index) &&
+		(in.dup == dupReplace || AutoIncrementValue(in.rows[i][tg.autoInc]) != tg.numbers.insertID)
+}
+
+// checkAssignedNumber refuses, as MySQL does, an update in place of the numbered row r that assigns a value reserved for
+// another row.
+func (tg *target) checkAssignedNumber(was, now, r []datum.Datum) error {
+	v := tg.assignedNumber(was, now)
+	if v != 0 && v >= tg.numbers.first && v <= tg.numbers.last && v != AutoIncrementValue(r[tg.autoInc]) {
+		return value.Errorf(codeAutoIncrementConflict, "Auto-increment value in UPDATE conflicts with internally generated values")
+	}
+	return nil
 }

@@ -16,8 +16,8 @@ type target struct {
 	env        *Env
 	table      *schema.Table
 	indexes    []*index         // the layout's, or with partitions, ones for the partition that keys are made for
-	numbers    *autoIncSettings // of autoInc, once it is needed
-	unused     numberQueue      // generated values of autoInc that no row has
+	numbers    *reservation     // of autoInc, once a row needs a value
+	given      storedNumbers    // of autoInc
 	mem        arena            // of what is written
 	texts      arena            // of what is read
 	work       *workspace       // never nil

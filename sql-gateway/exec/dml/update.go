@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -63,6 +64,9 @@ func Update(ctx context.Context, env *Env, stmt *ast.UpdateStmt, plan *planner.P
 	err := eachChunk(ctx, env, plan, rows, stmt, stmt.Order != nil, func(table int, rows []matchedRow, from rowBatch) error {
 		return tables[table].change(ctx, rows, from)
 	})
+	for i := range tables {
+		err = cmp.Or(err, tables[i].tg.raiseCounter(ctx))
+	}
 	if err != nil {
 		return nil, err
 	}

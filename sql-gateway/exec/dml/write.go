@@ -153,8 +153,13 @@ func (tg *target) replace(ctx context.Context, old, now *EncodedRow, cause *sche
 			return err
 		}
 	}
-	if err := tg.advanceAutoInc(ctx, old.row, now.row); err != nil {
+	if err := tg.noteUpdated(ctx, old.row, now.row); err != nil {
 		return err
+	}
+	if cause != nil { // a trigger may insert into the table of a cascade next
+		if err := tg.raiseCounter(ctx); err != nil {
+			return err
+		}
 	}
 	tg.counts.Updated.Add(1)
 	if err := tg.rowWritten(old.Record.Key); err != nil || bytes.Equal(old.Record.Key, now.Record.Key) {

@@ -85,7 +85,8 @@ func Run(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.Reader,
 			return nil, err
 		}
 	}
-	if err := l.run(ctx, &own, stmt); err != nil {
+	err = l.run(ctx, &own, stmt)
+	if err = cmp.Or(err, l.inserter.RaiseCounter(ctx)); err != nil {
 		return nil, l.abandon(ctx, err)
 	}
 	res, counts, skipped := l.inserter.Result(), l.inserter.Counts(), uint64(0)
