@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/simd"
 )
 
@@ -74,7 +75,8 @@ func (g *Grouper) newLateKeys(cols []arrow.Array) *lateKeys {
 			return nil
 		}
 		of, rows := picked.Source()
-		if _, plain := of.(*array.Binary); !plain || len(rows) == 0 || of.Len()/lateMaxSourceRatio > len(rows) {
+		maxRatio := expr.Threshold(g.x, lateMaxSourceRatio, 16)
+		if _, plain := of.(*array.Binary); !plain || len(rows) == 0 || of.Len()/maxRatio > len(rows) {
 			return nil
 		}
 		at := slices.IndexFunc(p.sources, func(s keySource) bool {

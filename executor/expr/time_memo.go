@@ -118,6 +118,7 @@ func (m *timeMemoNode) lookup(times *vec, rows rowset) {
 func (m *timeMemoNode) store(v *vec) bool {
 	r := &m.results
 	r.scale = v.scale
+	maxString := Threshold(m.ctx, memoMaxString, 7)
 	for _, row := range m.missed {
 		i := int(row)
 		if m.size%8 == 0 {
@@ -132,7 +133,7 @@ func (m *timeMemoNode) store(v *vec) bool {
 		switch m.size++; r.kind {
 		case column.Bytes:
 			if !v.null(i) {
-				if len(v.str(i)) > memoMaxString {
+				if len(v.str(i)) > maxString {
 					return false
 				}
 				r.data = append(r.data, v.str(i)...)

@@ -157,6 +157,13 @@ func (c *cluster) testRawCoprocessor(t *testing.T, orders []order) {
 			sum += o.Amount
 		}
 	}
+	// Together, these messages exceed the size limit of a batch twice.
+	for id := range 40 {
+		message := protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), make([]byte, 60<<10))
+		message = protowire.AppendVarint(protowire.AppendTag(message, 2, protowire.VarintType), 1<<id)
+		pair := kvclient.Pair{Key: orderKey("cache/pb/", 9000+id), Value: message}
+		require.NoError(t, c.client.Raw(kvclient.RawOptions{}).BatchPut(t.Context(), []kvclient.Pair{pair}))
+	}
 	keys := func(from, to int) *kvrpcpb.KeyRange {
 		return &kvrpcpb.KeyRange{StartKey: orderKey("cache/pb/", from), EndKey: orderKey("cache/pb/", to)}
 	}
@@ -167,6 +174,7 @@ func (c *cluster) testRawCoprocessor(t *testing.T, orders []order) {
 	}{
 		{"test.proto_sum", "*", []*kvrpcpb.KeyRange{keys(0, 10), keys(1000, 5500)}, strconv.Itoa(sum), ""},
 		{"test.proto_sum", "", []*kvrpcpb.KeyRange{keys(7000, 8000)}, "", ""},
+		{"test.proto_sum", "", []*kvrpcpb.KeyRange{keys(9000, 9040)}, strconv.Itoa(1<<40 - 1), ""},
 		{"test.proto_sum", "", []*kvrpcpb.KeyRange{keys(0, 10), keys(5, 20)}, "", "must ascend"},
 		{"test.proto_sum", "1.0.0", []*kvrpcpb.KeyRange{keys(0, 10)}, "", "the version of test.proto_sum is sha256:"},
 		{"test.proto_sum", "", []*kvrpcpb.KeyRange{{StartKey: []byte("a"), EndKey: []byte("b")}}, "", "permission denied"},
