@@ -149,7 +149,7 @@ func (s *columnScan) planRanges(ctx context.Context, keys []columnar.ColumnKey) 
 	if run.req.Tp != dag.RequestAnalyze { // which has had prepareAnalysis
 		read.Unlimited = rowLimit(run.root) == math.MaxUint64
 		if !s.x.Enabled(optimization.SizeThresholds) {
-			read.SmallBlockRows = min(2*s.x.BatchRows(), column.BatchSize)
+			read.Lowered, read.SmallBlockRows = true, min(2*s.x.BatchRows(), column.BatchSize)
 		}
 	}
 	for i, kr := range s.reader.ranges {

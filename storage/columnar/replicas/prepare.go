@@ -2,6 +2,7 @@ package replicas
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -23,7 +24,8 @@ const (
 	preparedLocksMax = 8 << 10
 	// smallPartRows bounds the parts that get small blocks if a statement has lowered size thresholds. Larger parts get
 	// regular blocks, because all sessions share a segment.
-	smallPartRows = 1024
+	smallPartRows  = 1024
+	smallBlockRows = 32
 )
 
 // Read is a request's read of columns in one region.
@@ -32,9 +34,9 @@ type Read struct {
 	Snap    storage.Snapshot
 	TS      uint64
 	Columns []columnar.ColumnKey
-	// Unlimited means that a query reads its ranges to their end.
-	Unlimited bool
-	// SmallBlockRows is the size of the blocks of a small part, if the query has lowered size thresholds, and 0 otherwise.
+	// Unlimited means that a query reads its ranges to their end. Lowered means that it has lowered size thresholds.
+	Unlimited, Lowered bool
+	// SmallBlockRows is the size of the blocks of a small part if Lowered is set. 0 selects a default.
 	SmallBlockRows int
 }
 
@@ -109,14 +111,14 @@ func (m *Manager) PrepareScan(
 		return false, nil
 	}
 	t, rowsMin := m.requestTask(read, space), max(m.opts.RowsMin, preparedRows)
-	if read.SmallBlockRows > 0 {
+	if read.Lowered {
 		rowsMin = smallPartRows
 		large, err := hasRows(read.Snap, t.start, t.end, t.readTS, smallPartRows)
 		if err != nil {
 			return false, err
 		}
 		if !large && !slices.ContainsFunc(m.store.Segments(t.start, t.end), isLarge) {
-			t.smallBlocks = read.SmallBlockRows
+			t.smallBlocks = cmp.Or(read.SmallBlockRows, smallBlockRows)
 			return t.loadNow(ctx, read.Snap, 1)
 		}
 	}
