@@ -2,7 +2,6 @@ package clusterclock
 
 import (
 	"context"
-	"slices"
 	"time"
 )
 
@@ -23,17 +22,9 @@ func (v *verdict) isTie() bool {
 	return near < 2
 }
 
-// Undecidable reports whether the clocks are in a tie that last, the cluster's last known time, does not break. It breaks the
-// tie if one of the clocks continues from it.
-func (c *Clock) Undecidable(last time.Time) bool {
-	if c == nil {
-		return false
-	}
-	v := c.verdict.Load()
-	_, elapsed := c.source()
-	continues := func(s span) bool { return s.within(exactly(originOf(last, elapsed)), TieMax) }
-	return v.isTie() && !slices.ContainsFunc(v.clocks, continues)
-}
+// Undecidable reports whether the clocks are in a tie. The cluster's last known time cannot break it: a clock that has stood still
+// during a downtime continues from that time, and is the wrong one.
+func (c *Clock) Undecidable() bool { return c != nil && c.verdict.Load().isTie() }
 
 // AwaitDecision returns when a majority has agreed or the clocks have come within TieMax of each other, or ctx is done.
 func (c *Clock) AwaitDecision(ctx context.Context) {

@@ -105,13 +105,6 @@ func (o *Oracle) firstJump() time.Duration {
 	return o.clock.source.agreed().Sub(time.UnixMilli(o.bound))
 }
 
-// boundTime returns the time of the stored bound.
-func (o *Oracle) boundTime() time.Time {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return time.UnixMilli(o.bound)
-}
-
 // Next reserves count timestamps and returns the last: they are [last-count+1, last].
 func (o *Oracle) Next(ctx context.Context, count uint32) (Timestamp, error) {
 	if count == 0 || count > logicalMax {

@@ -110,14 +110,14 @@ func (c *Core) reviewHold() {
 	}
 }
 
-// awaitClocks waits for another machine's clock if timestamps are about to jump, and for the end of a tie.
+// awaitClocks waits for another machine's clock if one is due or timestamps are about to jump, and for the end of a tie.
 func (r *leaderTerm) awaitClocks(ctx context.Context) error {
-	if r.oracle.firstJump() > clusterclock.MaxOffset {
+	if r.clock.Cluster.State() == clusterclock.Unknown || r.oracle.firstJump() > clusterclock.MaxOffset {
 		waiting, cancel := context.WithTimeout(ctx, clocksWait)
 		defer cancel()
 		r.clock.Cluster.AwaitOthers(waiting)
 	}
-	if r.clock.Cluster.Undecidable(r.oracle.boundTime()) && r.tied.CompareAndSwap(false, true) {
+	if r.clock.Cluster.Undecidable() && r.tied.CompareAndSwap(false, true) {
 		r.log.Error(errClocksTied.Error())
 	}
 	if r.tied.Load() {

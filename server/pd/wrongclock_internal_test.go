@@ -148,9 +148,10 @@ func TestSoleDriverHoldsTimestampsUntilStoresRun(t *testing.T) {
 	})
 }
 
-// After a downtime, two clocks that differ widely give no timestamp until a third one decides. After a quick restart they do.
-func TestTieAfterDowntimeWaitsForMajority(t *testing.T) {
-	for _, skew := range []time.Duration{3 * time.Hour, -3 * time.Hour, -month} {
+// After a restart, two clocks that differ widely give no timestamp until a third one decides. A skew of a day is that of a clock
+// that has stood still during the longer downtime.
+func TestTieAfterRestartWaitsForMajority(t *testing.T) {
+	for _, skew := range []time.Duration{3 * time.Hour, -3 * time.Hour, -24 * time.Hour, -month} {
 		for _, downtime := range []time.Duration{time.Second, 24 * time.Hour} {
 			synctest.Test(t, func(t *testing.T) {
 				r := newClockRig(t)
@@ -165,7 +166,7 @@ func TestTieAfterDowntimeWaitsForMajority(t *testing.T) {
 				term, done := newLeaderTerm(r.core, nil), make(chan error, 1)
 				go func() { done <- term.awaitClocks(t.Context()) }()
 				r.tick()
-				require.Equal(t, downtime > time.Minute, len(done) == 0, "waiting after %v with %v", downtime, skew)
+				require.Empty(t, done, "waiting after %v with %v", downtime, skew)
 				r.network.Start(t, "s2:1", 0)
 				require.NoError(t, <-done)
 				r.tick()
