@@ -69,7 +69,7 @@ func (b *builder) build(e *tipb.Executor, need neededColumns) (Operator, error) 
 	if generatesLongStrings(e) {
 		inputs[0] = &slicedInput{Operator: inputs[0], slicer: batchSlicer{withhold: b.env.Withhold}}
 	}
-	op, err := make(e, inputs, b.env)
+	op, err := make(e, inputs, b.env.For(e))
 	if err != nil {
 		return nil, errors.Join(err, closeAll(inputs))
 	}

@@ -2,8 +2,10 @@ package executor
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
+	rmpb "github.com/pingcap/kvproto/pkg/resource_manager"
 	"github.com/pingcap/tipb/go-tipb"
 )
 
@@ -12,6 +14,8 @@ type Summary struct {
 	Rows, Batches uint64
 	Time          time.Duration
 	MemoryMax     int64
+	// Spilled is the number of bytes that the executor has written to temporary files, without its children.
+	Spilled int64
 	// FromColumns are rows that a scan on a store has read from columns, Skipped ones that it need not look at there.
 	FromColumns, Skipped uint64
 	// FromDeltas and FromRows are the rows that such a scan has read from the deltas of columns and from the row store.
@@ -24,6 +28,7 @@ func (s *Summary) Add(o Summary) {
 	s.Batches += o.Batches
 	s.Time += o.Time
 	s.MemoryMax = max(s.MemoryMax, o.MemoryMax)
+	s.Spilled += o.Spilled
 	s.FromColumns += o.FromColumns
 	s.Skipped += o.Skipped
 	s.FromDeltas += o.FromDeltas
@@ -34,6 +39,8 @@ func (s *Summary) Add(o Summary) {
 type Stats struct {
 	now func() time.Time
 	m   map[*tipb.Executor]*Summary
+	// spilled holds Summary.Spilled, to which any goroutine of an operator may add.
+	spilled map[*tipb.Executor]*atomic.Int64
 }
 
 // NewStats makes a collector that takes times from now; nil leaves them zero.
@@ -44,7 +51,33 @@ func (s *Stats) Get(e *tipb.Executor) Summary {
 	if s == nil || s.m[e] == nil {
 		return Summary{}
 	}
-	return *s.m[e]
+	sum := *s.m[e]
+	if n := s.spilled[e]; n != nil {
+		sum.Spilled += n.Load()
+	}
+	return sum
+}
+
+// For returns the environment for the operator of an executor, in which Stats counts its temporary files. It is e without Stats.
+func (e *Env) For(of *tipb.Executor) *Env {
+	s := e.Stats
+	if s == nil {
+		return e
+	}
+	if s.spilled == nil {
+		s.spilled = map[*tipb.Executor]*atomic.Int64{}
+	}
+	if s.spilled[of] == nil {
+		s.spilled[of] = new(atomic.Int64)
+	}
+	return e.CountingSpills(s.spilled[of])
+}
+
+// CountingSpills returns a copy of e that adds the bytes of its temporary files to n.
+func (e *Env) CountingSpills(n *atomic.Int64) *Env {
+	own := *e
+	own.Spill = e.Spill.Counting(n)
+	return &own
 }
 
 // Summaries returns tipb's form of what the executors of a tree did, in the order of PostOrder.
@@ -54,9 +87,27 @@ func (s *Stats) Summaries(root *tipb.Executor) []*tipb.ExecutorExecutionSummary 
 		sum := s.Get(e)
 		ns, concurrency := uint64(sum.Time), uint64(1)
 		list = append(list, &tipb.ExecutorExecutionSummary{TimeProcessedNs: &ns, NumProducedRows: &sum.Rows,
-			NumIterations: &sum.Batches, ExecutorId: e.ExecutorId, Concurrency: &concurrency})
+			NumIterations: &sum.Batches, ExecutorId: e.ExecutorId, Concurrency: &concurrency, RuConsumption: sum.consumption()})
 	}
 	return list
+}
+
+// consumption encodes the resources for which tipb has no field, or returns nil if none were used. Releases up to 0.7.0 neither
+// send nor read them.
+func (s *Summary) consumption() []byte {
+	if s.Spilled == 0 {
+		return nil
+	}
+	data, _ := (&rmpb.Consumption{WriteBytes: float64(s.Spilled)}).Marshal() // cannot fail: it has only numbers
+	return data
+}
+
+// ReadConsumption sets the fields that Summaries has encoded in e.RuConsumption. It leaves them if that is malformed.
+func (s *Summary) ReadConsumption(e *tipb.ExecutorExecutionSummary) {
+	var used rmpb.Consumption
+	if used.Unmarshal(e.GetRuConsumption()) == nil {
+		s.Spilled = int64(used.WriteBytes)
+	}
 }
 
 // Merge adds up what other operators of the same executors did.
@@ -64,9 +115,9 @@ func (s *Stats) Merge(o *Stats) {
 	if s == nil || o == nil {
 		return
 	}
-	for e, sum := range o.m {
+	for e := range o.m {
 		if have := s.m[e]; have != nil {
-			have.Add(*sum)
+			have.Add(o.Get(e))
 		}
 	}
 }

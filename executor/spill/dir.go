@@ -34,6 +34,12 @@ type FS interface {
 
 // Dir hands out files. Safe for concurrent use.
 type Dir struct {
+	*files
+	written *atomic.Int64 // nil unless the Dir is a result of Counting
+}
+
+// files is the state that a Dir shares with the results of Counting.
+type files struct {
 	fs    FS
 	path  string
 	limit int64
@@ -46,7 +52,16 @@ type Dir struct {
 }
 
 // NewDir uses fs, which is empty. path is what errors call it; limit bounds the bytes of all files together, 0 does not.
-func NewDir(fs FS, path string, limit int64) *Dir { return &Dir{fs: fs, path: path, limit: limit} }
+func NewDir(fs FS, path string, limit int64) *Dir { return &Dir{files: &files{fs: fs, path: path, limit: limit}} }
+
+// Counting returns a view of d that adds the bytes written through it to written, and to no other counter. The view has the same
+// files and limits. It is nil if d is.
+func (d *Dir) Counting(written *atomic.Int64) *Dir {
+	if d == nil {
+		return nil
+	}
+	return &Dir{d.files, written}
+}
 
 // Share bounds the files by the space of a disk that others need too. room returns how many more bytes may be written to it. The
 // files take at most half of what that would be without them. Share must be called before the first file is made.
@@ -68,6 +83,8 @@ func (d *Dir) grow(n int64) error {
 	err := d.admit(d.used.Add(n), n)
 	if err != nil {
 		d.used.Add(-n)
+	} else if d.written != nil {
+		d.written.Add(n)
 	}
 	return err
 }

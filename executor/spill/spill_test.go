@@ -167,7 +167,7 @@ func FuzzUnpack(f *testing.F) {
 		b.AppendNull()
 		cols = append(cols, b.Array())
 	}
-	frame, err := new(Dir).Encode(column.Batch{Cols: cols, Rows: 1})
+	frame, err := NewDir(nil, "", 0).Encode(column.Batch{Cols: cols, Rows: 1})
 	require.NoError(f, err)
 	_, err = unpack(frame.buf.out[headerSize:], 1<<16, kinds, 1000)
 	require.NoError(f, err)

@@ -105,6 +105,7 @@ func TestExchangeWithLittleMemory(t *testing.T) {
 	} {
 		require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}), query)
 	}
+	t.Run("spilled bytes", func(t *testing.T) { testSpilledBytes(t, conn) })
 }
 
 // testExchangeShares waits until several stores each scan, send and join a partition of the rows. Leaders take time to balance.

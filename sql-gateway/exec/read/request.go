@@ -28,7 +28,7 @@ func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Requ
 		Concurrency: int(r.Vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
 		Memory:      r.Exec.Memory,
 		Admission:   r,
-		Env:         r.Exec,
+		Env:         req.Stats.Env(r.Exec),
 		Warn:        r.warn,
 		Tally:       r.tallyOf(req.Table),
 		LookedUp:    req.LookedUp,

@@ -122,7 +122,8 @@ func (s *scan) open(ctx context.Context, ranges []kvclient.KeyRange) (executor.O
 			optimization.MaterializedViewCache.Applied()
 		}
 		local := distsql.Request{
-			DAG: req.DAG, Given: req.Given, Fields: req.Fields, Env: r.Exec, Tally: r.tallyOf(req.Table), LookedUp: req.LookedUp,
+			DAG: req.DAG, Given: req.Given, Fields: req.Fields, Env: req.Stats.Env(r.Exec),
+			Tally: r.tallyOf(req.Table), LookedUp: req.LookedUp,
 			Prepared: req.Prepared,
 		}
 		pairs := s.overlay.pairs(ctx, req, ranges)

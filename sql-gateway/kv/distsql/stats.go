@@ -75,6 +75,7 @@ func summaryOf(e *tipb.ExecutorExecutionSummary) executor.Summary {
 		FromColumns: scan.GetDmfileDataScannedRows(), Skipped: scan.GetDmfileDataSkippedRows(), FromDeltas: scan.GetDeltaRows(),
 	}
 	s.FromRows = s.Rows - min(s.Rows, s.FromColumns+s.FromDeltas)
+	s.ReadConsumption(e)
 	return s
 }
 

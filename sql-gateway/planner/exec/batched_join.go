@@ -89,7 +89,7 @@ func (j *batchedJoinOp) beginPart(ctx context.Context) error {
 		return err
 	}
 	if j.join = join; len(j.p.By) > 0 {
-		j.join, err = sub.sorted(join, j.p.By, j.p.Cols)
+		j.join, err = sub.sorted(j.p, join, j.p.By, j.p.Cols)
 	}
 	return err
 }
@@ -127,8 +127,10 @@ func (j *batchedJoinOp) readPart(ctx context.Context) (rows []executor.Batch, er
 	return rows, nil
 }
 
-// sorted returns an operator that sorts rows, whose columns are cols.
-func (o *opener) sorted(rows executor.Operator, order []logical.OrderItem, cols []*scalar.Column) (executor.Operator, error) {
+// sorted returns an operator that sorts rows, whose columns are cols. It is a part of the operator of p.
+func (o *opener) sorted(
+	p physical.Node, rows executor.Operator, order []logical.OrderItem, cols []*scalar.Column,
+) (executor.Operator, error) {
 	by, err := o.byItems(order, cols)
 	if err != nil {
 		return nil, errors.Join(err, rows.Close())
@@ -137,5 +139,7 @@ func (o *opener) sorted(rows executor.Operator, order []logical.OrderItem, cols 
 		Tp:   tipb.ExecType_TypeSort,
 		Sort: &tipb.Sort{Child: &tipb.Executor{Tp: tipb.ExecType_TypeExchangeReceiver}, ByItems: by},
 	}
+	o.stats.note(p, sort)
+	o.stats.noteInner(p)
 	return executor.Build(sort, func(*tipb.Executor) (executor.Operator, error) { return rows, nil }, o.env)
 }

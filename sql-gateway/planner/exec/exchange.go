@@ -154,7 +154,7 @@ func (x *exchangeOp) attempt(ctx context.Context, repeated bool) (err error) {
 	if x.rest, err = x.query.run(ctx, &o, x.p); err != nil {
 		return err
 	}
-	pool := &executor.HoldbackPool{Memory: o.env.Memory, Dir: o.env.Spill}
+	pool := &executor.HoldbackPool{Memory: o.env.Memory, Dir: o.stats.reader(x.p).Env(o.env).Spill}
 	x.held = pool.NewHoldback(x.p.Types(), int64(x.query.exchange.Tasks())*executor.HoldbackBytes)
 	for {
 		b, err := x.rest.Next(ctx)

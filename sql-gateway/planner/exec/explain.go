@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -21,7 +22,7 @@ type RunStats struct {
 
 	root    *executor.Stats
 	execs   map[physical.Node][]*tipb.Executor
-	inner   map[physical.Node][]*tipb.Executor // within what execs has: only their memory counts
+	inner   map[physical.Node][]*tipb.Executor // within what execs has: only their memory and files count
 	readers map[*physical.Reader]*ReaderStats
 	// reversed has the joins whose sides have changed roles.
 	reversed map[physical.Node]bool
@@ -41,6 +42,8 @@ type ReaderStats struct {
 	Detail string
 	// Shares are what each store did, if the stores exchange rows.
 	Shares distsql.Shares
+	// Spilled counts the bytes that the reader itself writes to temporary files in the gateway.
+	Spilled atomic.Int64
 }
 
 // Add counts what the executors of one more request did.
@@ -54,6 +57,14 @@ func (r *ReaderStats) Add(executors []executor.Summary) {
 		}
 		r.Executors[i].Add(e)
 	}
+}
+
+// Env returns env for the reader's work in the gateway. r may be nil.
+func (r *ReaderStats) Env(env *executor.Env) *executor.Env {
+	if r == nil {
+		return env
+	}
+	return env.CountingSpills(&r.Spilled)
 }
 
 // place is where Executors has the one at a place of the plan; -1 if it has not run.
@@ -112,7 +123,11 @@ func (s *RunStats) summary(p physical.Node) executor.Summary {
 		sum.Add(s.root.Get(e))
 	}
 	for _, e := range s.inner[p] {
-		sum.MemoryMax = max(sum.MemoryMax, s.root.Get(e).MemoryMax)
+		inner := s.root.Get(e)
+		sum.Add(executor.Summary{MemoryMax: inner.MemoryMax, Spilled: inner.Spilled})
+	}
+	if r, ok := p.(*physical.Reader); ok && s.readers[r] != nil {
+		sum.Spilled += s.readers[r].Spilled.Load()
 	}
 	return sum
 }
@@ -331,14 +346,17 @@ func (x *explainer) line(id string, e physical.Explain, execution string, sum *e
 	if len(x.rows) == 0 {
 		execution += x.stats.Statement
 	}
-	act, mem := "0", "N/A"
+	act, mem, disk := "0", "N/A", "N/A"
 	if sum != nil {
 		act = strconv.FormatUint(sum.Rows, 10)
 		if sum.MemoryMax > 0 {
 			mem = formatBytes(sum.MemoryMax)
 		}
+		if sum.Spilled > 0 {
+			disk = formatBytes(sum.Spilled)
+		}
 	}
-	x.add([]string{id, est, act, e.Task, e.Access, execution, e.Info, mem, "N/A"}, e.Cost)
+	x.add([]string{id, est, act, e.Task, e.Access, execution, e.Info, mem, disk}, e.Cost)
 }
 
 // costColumn is the place of the costs, where they are shown.

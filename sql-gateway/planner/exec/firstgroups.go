@@ -63,8 +63,8 @@ func (o *opener) orderedAggregation(p *physical.Aggregate, child *tipb.Executor)
 	if err != nil {
 		return nil, err
 	}
-	return o.over(p, child, func(in executor.Operator) (executor.Operator, error) {
-		return executor.NewOrderedAggregation(groups, &boundedOp{in, p.MaxRows}, o.env)
+	return o.over(p, child, func(in executor.Operator, env *executor.Env) (executor.Operator, error) {
+		return executor.NewOrderedAggregation(groups, &boundedOp{in, p.MaxRows}, env)
 	}), nil
 }
 

@@ -164,7 +164,7 @@ func (l *lookupOp) records(keys [][]byte) (executor.Operator, error) {
 	if err != nil || l.p.Order == nil {
 		return rows, err
 	}
-	return l.o.sorted(rows, l.p.Order, l.p.Table.Cols)
+	return l.o.sorted(l.p, rows, l.p.Order, l.p.Table.Cols)
 }
 
 // keys are those of the records that the next batch of index rows leads to.

@@ -483,7 +483,9 @@ func (o *opener) executor(p physical.Node, tp tipb.ExecType) *tipb.Executor {
 
 // skip drops the rows before a LIMIT's offset.
 func (o *opener) skip(p *physical.Limit, child *tipb.Executor) (*tipb.Executor, error) {
-	return o.over(p, child, func(in executor.Operator) (executor.Operator, error) { return o.limited(p, in), nil }), nil
+	return o.over(p, child, func(in executor.Operator, _ *executor.Env) (executor.Operator, error) {
+		return o.limited(p, in), nil
+	}), nil
 }
 
 // limited applies the offset and count of p to in.
@@ -501,20 +503,22 @@ func (o *opener) ranked(p *physical.Sort, child *tipb.Executor) (*tipb.Executor,
 	if err != nil {
 		return nil, err
 	}
-	return o.over(p, child, func(in executor.Operator) (executor.Operator, error) {
-		return executor.NewRanked(by, p.Keys, p.Count, p.Dense, in, o.env)
+	return o.over(p, child, func(in executor.Operator, env *executor.Env) (executor.Operator, error) {
+		return executor.NewRanked(by, p.Keys, p.Count, p.Dense, in, env)
 	}), nil
 }
 
 // over is a leaf of an operator over the one that child describes.
-func (o *opener) over(p physical.Node, child *tipb.Executor, make func(executor.Operator) (executor.Operator, error)) *tipb.Executor {
+func (o *opener) over(
+	p physical.Node, child *tipb.Executor, make func(executor.Operator, *executor.Env) (executor.Operator, error),
+) (own *tipb.Executor) {
 	sub := *o
 	return o.leaf(p, func() (executor.Operator, error) {
 		in, err := executor.Build(child, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e].open() }, o.env)
 		if err != nil {
 			return nil, err
 		}
-		op, err := make(in)
+		op, err := make(in, o.env.For(own))
 		if err != nil {
 			return nil, errors.Join(err, in.Close())
 		}

@@ -157,7 +157,7 @@ func (o *opener) rollup(p *physical.Expand) (*tipb.Executor, error) {
 			return nil, err
 		}
 	}
-	return o.over(p, child, func(in executor.Operator) (executor.Operator, error) {
-		return executor.NewRollup(levels, steps, in, o.env)
+	return o.over(p, child, func(in executor.Operator, env *executor.Env) (executor.Operator, error) {
+		return executor.NewRollup(levels, steps, in, env)
 	}), nil
 }

@@ -58,6 +58,7 @@ function facts(op) {
     Rows: [!Number.isNaN(op.rows) && count(op.rows), estimate].filter(Boolean).join(", "),
     Time: op.execution && `${duration(op.own)} by itself, ${share}; ${duration(op.time)} with its inputs`,
     Memory: op.memory,
+    Spilled: op.disk,
     Reads: op.access,
     Does: op.phrases.join("\n"),
     "Operator info": op.info,

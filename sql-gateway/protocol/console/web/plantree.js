@@ -21,7 +21,7 @@ export function operators({ columns, rows }) {
       line, id, role: role?.toLowerCase(), kind: id.replace(/_\d+$/, ""), parent: path.at(-1), inputs: [],
       inStore: cell("task").startsWith("cop"), access: cell("access object"), info: cell("operator info"),
       estimated: parseFloat(cell("estRows")), rows: parseFloat(cell("actRows")),
-      execution: cell("execution info"), memory: cell("memory").replace("N/A", ""),
+      execution: cell("execution info"), memory: cell("memory").replace("N/A", ""), disk: cell("disk").replace("N/A", ""),
     };
     op.parent?.inputs.push(op);
     path.push(op);

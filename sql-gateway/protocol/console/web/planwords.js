@@ -72,7 +72,7 @@ export function describe(all) {
   for (const op of all) {
     op.title = title(op);
     op.phrases = phrases(op, resolving(false, 0));
-    op.summary = phrases(op, resolving(true, 0));
+    op.summary = [...(op.disk ? [`spilled ${op.disk}`] : []), ...phrases(op, resolving(true, 0))];
   }
 }
 
