@@ -102,7 +102,8 @@ func TestClocksMayStepTogether(t *testing.T) {
 	})
 }
 
-// With one node down, the other two keep the time that was confirmed, also if either of them restarts.
+// With one node down, the other two keep the time that was confirmed, also if either of them restarts. A clock that starts far ahead
+// is the exception; see TestSuspendedMachineDoesNotSetTime.
 func TestTieKeepsConfirmedTime(t *testing.T) {
 	eachDirection(t, func(t *testing.T, skew time.Duration) {
 		n := threeNodes()
@@ -112,7 +113,7 @@ func TestTieKeepsConfirmedTime(t *testing.T) {
 		time.Sleep(time.Hour / 4)
 		for _, change := range []func(){
 			func() { a.Set(skew) },
-			func() { a.Stop(); a = n.Start(t, "a:1", skew) },
+			func() { a.Stop(); a = n.Start(t, "a:1", min(skew, clusterclock.TieMax/2)) },
 			func() { b.Stop(); b = n.Start(t, "b:1", 0) },
 		} {
 			change()
@@ -120,6 +121,53 @@ func TestTieKeepsConfirmedTime(t *testing.T) {
 			requireRight(t, clusterclock.Outlier, a)
 			requireRight(t, clusterclock.Unconfirmed, b)
 		}
+	})
+}
+
+// A machine that was suspended still knows a confirmed time, which is now wrong. Nobody adopts it.
+func TestSuspendedMachineDoesNotSetTime(t *testing.T) {
+	start := func(t *testing.T, members ...string) (n *network, all []*process) {
+		n = &network{Members: members}
+		for _, addr := range members {
+			all = append(all, n.Start(t, addr, 0))
+		}
+		settle()
+		return n, all
+	}
+	suspend := func(suspended *process, stopped ...*process) {
+		for _, p := range stopped {
+			p.Stop()
+		}
+		time.Sleep(time.Hour)
+		suspended.Suspend(time.Hour / 2)
+	}
+	synctest.Test(t, func(t *testing.T) { // a process that starts cannot tell which of the two clocks is wrong
+		n, all := start(t, "a:1", "b:1", "c:1")
+		suspend(all[0], all[1:]...)
+		b := n.Start(t, "b:1", 0)
+		settle()
+		require.True(t, b.Undecidable())
+		c := n.Start(t, "c:1", 0)
+		settle()
+		requireRight(t, clusterclock.Outlier, all[0])
+		requireRight(t, clusterclock.Confirmed, b, c)
+	})
+	synctest.Test(t, func(t *testing.T) { // one that has kept running can
+		_, all := start(t, "a:1", "b:1", "c:1")
+		suspend(all[0], all[2])
+		settle()
+		requireRight(t, clusterclock.Outlier, all[0])
+		requireRight(t, clusterclock.Unconfirmed, all[1])
+	})
+	synctest.Test(t, func(t *testing.T) { // so can two, although they are no majority
+		n, all := start(t, "a:1", "b:1", "c:1", "d:1", "e:1")
+		suspend(all[0], all[1:]...)
+		b, c := n.Start(t, "b:1", 0), n.Start(t, "c:1", 0)
+		all[0].UseTimestamps(time.Now)
+		settle()
+		require.Error(t, all[0].Check())
+		require.WithinDuration(t, time.Now(), all[0].Now(), time.Second)
+		requireRight(t, clusterclock.Unconfirmed, b, c)
 	})
 }
 

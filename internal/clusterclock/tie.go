@@ -2,13 +2,18 @@ package clusterclock
 
 import (
 	"context"
+	"errors"
 	"time"
 )
 
 // TieMax is how far the clocks of a tie may differ. The earlier one is then near enough to the right time.
 const TieMax = time.Minute
 
-// isTie reports whether no majority has ever agreed, and no second clock is within TieMax of the median.
+// ErrTie describes the state that Undecidable reports.
+var ErrTie = errors.New("the machines' clocks differ by more than a minute, and no majority decides; " +
+	"correct the wrong clock, or start another machine")
+
+// isTie reports whether no agreed time is known, and no second clock is within TieMax of the median.
 func (v *verdict) isTie() bool {
 	if v.clocks == nil {
 		return false

@@ -231,18 +231,34 @@ func (b *ballot) majority() (agreed span, votes int, ok bool) {
 	return agreed, votes, ok
 }
 
-// earlierAgreement returns the time that a majority has confirmed before. A process that has just started accepts that of another
-// one if either's clock still agrees with it.
+// earlierAgreement returns the time that a majority has confirmed before. That is only a lower bound, because the monotonic clock of
+// a suspended machine stands still. One machine's word therefore never outweighs a clock that is far ahead of it.
 func (b *ballot) earlierAgreement() (origin, bool) {
-	if b.last.agreed {
-		return b.last.now, true
-	}
+	known, ok := b.last.now, b.last.agreed
 	for _, r := range b.others {
-		if t := r.agreedTime(); r.Agreed && (t.agrees(r.clock) || t.agrees(exactly(b.own))) {
-			return b.adopt(t), true
+		t := r.agreedTime()
+		switch {
+		case !r.Agreed:
+		case ok:
+			if t.agrees(r.clock) && t.lo > known+TieMax { // this machine was suspended
+				known = b.adopt(t)
+			}
+		case t.agrees(exactly(b.own)), t.agrees(r.clock) && (b.own <= t.hi+TieMax || b.othersAgreeing(t) > 1):
+			known, ok = b.adopt(t), true
 		}
 	}
-	return 0, false
+	overrules := func(r reading) bool { return r.clock.lo > known+TieMax && b.othersAgreeing(r.clock) > 1 }
+	return known, ok && !slices.ContainsFunc(b.others, overrules)
+}
+
+// othersAgreeing counts the other machines whose clocks agree with s.
+func (b *ballot) othersAgreeing(s span) (n int) {
+	for _, r := range b.others {
+		if r.clock.agrees(s) {
+			n++
+		}
+	}
+	return n
 }
 
 // adopt chooses the origin for an agreed time: this machine's if it agrees, and otherwise the one closest to the last.

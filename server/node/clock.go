@@ -50,7 +50,8 @@ func (c *Cluster) startClock(_ context.Context, o ClusterOptions) error {
 	return nil
 }
 
-// compareClocks compares clocks with the members before the process asks for a timestamp, and then follows their changes.
+// compareClocks compares clocks with the members before the process asks for a timestamp, and then follows their changes. In a
+// tie, the start waits.
 func (c *Cluster) compareClocks(ctx context.Context, _ ClusterOptions) error {
 	c.connected.Store(c.client)
 	c.clock.UseTimestamps(func() time.Time {
@@ -71,6 +72,10 @@ func (c *Cluster) compareClocks(ctx context.Context, _ ClusterOptions) error {
 	waiting, cancel := context.WithTimeout(ctx, compareWait)
 	defer cancel()
 	c.clock.Compare(waiting)
+	if c.clock.Undecidable() { // the other machine must not gain a quorum for its time
+		c.log.Error("waiting to start", "err", clusterclock.ErrTie)
+		c.clock.AwaitDecision(ctx)
+	}
 	return ctx.Err()
 }
 

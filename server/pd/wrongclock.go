@@ -2,7 +2,7 @@ package pd
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -26,8 +26,7 @@ const (
 	soleJumpMax = time.Minute
 )
 
-var errClocksTied = errors.New("no timestamps are issued: the machines' clocks differ by more than a minute, " +
-	"and no majority decides; correct the wrong clock, or start another machine")
+var errClocksTied = fmt.Errorf("no timestamps are issued: %w", clusterclock.ErrTie)
 
 // checkClock returns an error if this machine's clock is wrong, or if it leads and waits for the end of a tie.
 func (s *Server) checkClock() error {

@@ -18,7 +18,10 @@ import (
 )
 
 // Machine is a wall clock that can be set. The zero value is right.
-type Machine struct{ skew atomic.Int64 }
+type Machine struct{ skew, lost atomic.Int64 }
+
+// Suspend has the effect of a suspension of length d that has just ended: both clocks have missed that time.
+func (m *Machine) Suspend(d time.Duration) { m.lost.Add(int64(d)) }
 
 // Set makes the clock wrong by d.
 func (m *Machine) Set(d time.Duration) { m.skew.Store(int64(d)) }
@@ -27,7 +30,7 @@ func (m *Machine) Set(d time.Duration) { m.skew.Store(int64(d)) }
 func (m *Machine) Source() clusterclock.Source {
 	start := time.Now()
 	return func() (time.Time, time.Duration) {
-		now := time.Now()
+		now := time.Now().Add(-time.Duration(m.lost.Load()))
 		return now.Round(0).Add(time.Duration(m.skew.Load())), now.Sub(start)
 	}
 }
