@@ -122,10 +122,10 @@ func (r *dagRun) sampleAll(ctx context.Context, s *analyze.Sampler) (err error) 
 	if err := s.Use(r.op.Fields()); err != nil {
 		return err
 	}
-	if r.slot, err = r.e.slots.queue(r.req.GetContext()); err != nil {
+	if r.slot, err = r.e.queue(r.req.GetContext()); err != nil {
 		return err
 	}
-	if err := r.slot.take(ctx); err != nil {
+	if err := r.slot.Acquire(ctx); err != nil {
 		return err
 	}
 	for {

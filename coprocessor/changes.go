@@ -99,15 +99,15 @@ func (e *Endpoint) readChanges(
 func (e *Endpoint) pageOfChanges(
 	ctx context.Context, req *coprocessor.Request, scan *mvcc.ChangeScanner,
 ) (rows []*cdcpb.Event_Row, done bool, err error) {
-	reqSlot, err := e.slots.queue(req.GetContext())
+	reqSlot, err := e.queue(req.GetContext())
 	if err != nil {
 		return nil, false, err
 	}
-	reqSlot.free = freeBatches
-	if err := reqSlot.take(ctx); err != nil {
+	reqSlot.Free = freeBatches
+	if err := reqSlot.Acquire(ctx); err != nil {
 		return nil, false, err
 	}
-	defer reqSlot.give()
+	defer reqSlot.Release()
 	for n, size := 1, 0; ; n++ {
 		c, ok, err := scan.Next()
 		if err != nil || !ok {
@@ -129,7 +129,7 @@ func (e *Endpoint) pageOfChanges(
 		rows = append(rows, row)
 		size += len(c.Key) + len(c.Value) + len(c.Old) + changeOverhead
 		if n%changesYieldEvery == 0 {
-			if err := errors.Join(ctx.Err(), reqSlot.yield(ctx)); err != nil {
+			if err := errors.Join(ctx.Err(), reqSlot.Yield(ctx)); err != nil {
 				return nil, false, err
 			}
 		}

@@ -41,14 +41,14 @@ func (e *Endpoint) checksum(ctx context.Context, req *coprocessor.Request) (*cop
 }
 
 func (e *Endpoint) sum(ctx context.Context, pb *kvrpcpb.Context, reader *rangeReader, rule *tipb.ChecksumRewriteRule) (*tipb.ChecksumResponse, error) {
-	turn, err := e.slots.queue(pb)
+	turn, err := e.queue(pb)
 	if err != nil {
 		return nil, err
 	}
-	if err := turn.take(ctx); err != nil {
+	if err := turn.Acquire(ctx); err != nil {
 		return nil, err
 	}
-	defer turn.give()
+	defer turn.Release()
 	out := new(tipb.ChecksumResponse)
 	for n := 1; ; n++ {
 		key, val, ok, err := reader.Next()
@@ -66,7 +66,7 @@ func (e *Endpoint) sum(ctx context.Context, pb *kvrpcpb.Context, reader *rangeRe
 		out.TotalKvs++
 		out.TotalBytes += uint64(len(prefix) + len(key) + len(val))
 		if n%checksumSlice == 0 {
-			if err := errors.Join(ctx.Err(), turn.yield(ctx)); err != nil {
+			if err := errors.Join(ctx.Err(), turn.Yield(ctx)); err != nil {
 				return nil, err
 			}
 		}

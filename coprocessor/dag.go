@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
@@ -41,7 +42,7 @@ type dagRun struct {
 	channels []*channel
 	sink     *batchSink // nil: rows go into the response
 	op       executor.Operator
-	slot     *slot
+	slot     *scheduler.Slot
 	crew     *parallelScan // nil: all is done in one goroutine
 	offsets  []uint32
 	begin    time.Time
@@ -75,7 +76,7 @@ func (e *Endpoint) runDAG(ctx context.Context, req *coprocessor.Request, given [
 // close gives everything back, also after a failed start.
 func (r *dagRun) close() error {
 	r.crew.stop()
-	r.slot.give()
+	r.slot.Release()
 	var err error
 	if p, reused := r.op.(*executor.Pipeline); reused && slices.ContainsFunc(r.columns, func(s *columnScan) bool { return s.served }) {
 		p.Discard() // its expressions may refer to the dictionaries of blocks
@@ -101,10 +102,10 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 	}
 	if !r.isSmall() {
 		var err error
-		if r.slot, err = r.e.slots.queue(r.req.GetContext()); err != nil {
+		if r.slot, err = r.e.queue(r.req.GetContext()); err != nil {
 			return nil, err
 		}
-		r.slot.free = freeBatches
+		r.slot.Free = freeBatches
 		r.e.holders.add(r.env.Memory, r.view.opts.TS)
 		defer r.e.holders.remove(r.env.Memory)
 		if r.checksLocksLate = r.sink != nil && rowLimit(r.root) <= column.BatchSize; !r.checksLocksLate {
@@ -208,9 +209,10 @@ func (r *dagRun) newEnv(ctx context.Context) {
 	}
 	all.env = executor.Env{
 		Partial: true, Repeats: r.merges(), Memory: &all.memory, Spill: r.e.opts.Spill, Expr: &all.expr, ScanWorker: r,
-		Help: func() func() { return r.slot.help() }, Withhold: func(delta int32) { r.withheld.Add(delta) },
+		Sequential: true, Withhold: func(delta int32) { r.withheld.Add(delta) },
 	}
 	r.env = &all.env
+	r.env.UseScheduler(r.e.workersOf(r.req.GetContext()))
 	if r.dag.GetCollectExecutionSummaries() {
 		r.env.Stats = executor.NewStats(r.e.opts.Now)
 	}
@@ -270,7 +272,7 @@ const pageBytesMax = 8 << 20
 
 // pull drains the operators into out. finished is false if a page ended first.
 func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err error) {
-	if err := r.slot.take(ctx); err != nil {
+	if err := r.slot.Acquire(ctx); err != nil {
 		return false, err
 	}
 	page, limit := r.pageSize(), rowLimit(r.root)
@@ -293,7 +295,7 @@ func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err erro
 		if r.rows >= limit || pageIsFull && r.withheld.Load() == 0 {
 			return r.rows >= limit, out.flush(ctx)
 		}
-		if err := r.slot.yield(ctx); err != nil {
+		if err := r.slot.Yield(ctx); err != nil {
 			return false, err
 		}
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clock"
@@ -33,6 +34,8 @@ import (
 type Options struct {
 	// Concurrency is how many requests compute at a time; default GOMAXPROCS.
 	Concurrency int
+	// Scheduler is that of the process; nil: the endpoint has its own.
+	Scheduler *scheduler.Scheduler
 	// Memory is what all requests draw on, perhaps with others of the process; nil: there is no such bound.
 	Memory *executor.Memory
 	// MemoryMax bounds what one request's operators hold, in bytes; default 1 GiB.
@@ -64,7 +67,6 @@ type Endpoint struct {
 	store    storage.Store
 	locks    *txn.Concurrency
 	opts     Options
-	slots    *slots
 	replicas *replicas.Manager // nil where there are no columns
 	quiet    unchangedRegions
 	holders  memoryHolders
@@ -106,11 +108,14 @@ func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	if o.Scheduler == nil {
+		o.Scheduler = o.NewScheduler()
+	}
 	if o.Scans == nil {
 		o.Scans = NewScanPriority(o.Concurrency, o.Now, o.Sleep)
 	}
-	e := &Endpoint{store: store, locks: c, opts: o, slots: newSlots(o.Concurrency, o.Now, o.Sleep)}
-	e.wasm.Source, e.wasm.LongCall = e.module, e.slots.addSlot
+	e := &Endpoint{store: store, locks: c, opts: o}
+	e.wasm.Source, e.wasm.LongCall = e.module, o.Scheduler.AddSlot
 	e.metrics = newMetrics(e.Running)
 	e.SetMemoryMax(o.MemoryMax)
 	e.replicas = replicas.Start(o.Columnar, replicas.Host{
@@ -122,7 +127,7 @@ func NewEndpoint(store storage.Store, c *txn.Concurrency, o Options) *Endpoint {
 
 // NoteRequest records that a request is active, of this endpoint or another part of the store. Less urgent queries make room for it.
 func (e *Endpoint) NoteRequest(pb *kvrpcpb.Context, now time.Time) {
-	e.slots.priorities.Note(priorityOf(pb), now)
+	e.opts.Scheduler.Priorities.Note(priorityOf(pb), now)
 }
 
 // Close ends the work in the background. It is called before the store of regions and that of columns are closed.

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -102,7 +103,7 @@ func (e *Endpoint) RunTask(
 		if err != nil {
 			return nil, err
 		}
-		defer t.slot.give()
+		defer t.slot.Release()
 		if err := t.open(receive); err != nil {
 			return nil, err
 		}
@@ -129,8 +130,8 @@ func (e *Endpoint) newTask(ctx context.Context, req *coprocessor.Request, sink f
 	}
 	t.newEnv(ctx)
 	// A task may see all rows of a group, so the mode of each aggregate function decides whether its result is partial.
-	t.env.Partial, t.env.Repeats = false, false
-	t.slot, err = e.slots.queue(req.GetContext())
+	t.env.Partial, t.env.Repeats, t.env.Sequential = false, false, false
+	t.slot, err = e.queue(req.GetContext())
 	return t, err
 }
 
@@ -173,16 +174,16 @@ func (t *exchangeTask) run(ctx context.Context) (*coprocessor.Response, error) {
 // slotReleasingInput releases the task's slot while it waits for rows, because the requests that produce them need slots too.
 type slotReleasingInput struct {
 	executor.Operator
-	slot *slot
+	slot *scheduler.Slot
 }
 
 func (w slotReleasingInput) Next(ctx context.Context) (executor.Batch, error) {
-	w.slot.give()
+	w.slot.Release()
 	b, err := w.Operator.Next(ctx)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return executor.Batch{}, err
 	}
-	if err := w.slot.take(ctx); err != nil {
+	if err := w.slot.Acquire(ctx); err != nil {
 		return executor.Batch{}, err
 	}
 	return b, err

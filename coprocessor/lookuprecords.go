@@ -61,15 +61,15 @@ func (r *dagRun) recordView(ctx context.Context, region *metapb.Region, records 
 		rc = *r.req.Context
 	}
 	rc.RegionId, rc.RegionEpoch, rc.Peer, rc.Term = region.Id, region.RegionEpoch, nil, 0
-	r.slot.give() // opening a view may wait for a commit or for the region's leader
+	r.slot.Release() // opening a view may wait for a commit or for the region's leader
 	v, err := r.e.open(ctx, &coprocessor.Request{Context: &rc, Ranges: records}, r.view.opts.TS)
 	if refused := new(*storage.RegionError); errors.As(err, refused) {
-		return nil, r.slot.take(ctx)
+		return nil, r.slot.Acquire(ctx)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if err := r.slot.take(ctx); err != nil {
+	if err := r.slot.Acquire(ctx); err != nil {
 		return nil, errors.Join(err, v.snap.Close())
 	}
 	return v, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/chunk"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/scheduler"
 )
 
 // output takes the rows of a run: into the response, or to a sink.
@@ -19,7 +20,7 @@ type output struct {
 	offsets  []uint32                     // of those to output
 	sink     *batchSink                   // nil: into the response
 	scanned  func() *coprocessor.KeyRange // what the rows so far are the answer to; nil: not known before the end
-	slot     *slot
+	slot     *scheduler.Slot
 	small    *coalescer // nil: each batch goes out by itself
 	// buffered is the result of scanned after the last batch that went into small. The scan may be further at the flush.
 	buffered *coprocessor.KeyRange
@@ -89,11 +90,11 @@ func (o *output) flush(ctx context.Context) error {
 
 // hand gives a batch to the sink, which may take its time: so it is called without the slot.
 func (o *output) hand(ctx context.Context, b executor.Batch, scanned *coprocessor.KeyRange) error {
-	o.slot.give()
+	o.slot.Release()
 	if err := o.sink.take(b, scanned); err != nil {
 		return sinkError{err}
 	}
-	return o.slot.take(ctx)
+	return o.slot.Acquire(ctx)
 }
 
 // responseCopies is how many copies of a response's rows exist while it is sent: the chunks, the tipb.SelectResponse and the gRPC

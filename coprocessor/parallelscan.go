@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -195,25 +196,27 @@ func (c *parallelScan) nextMorsel(mayStartWorker bool) ([]*columnar.Block, error
 	morsel := c.blocks[:n:n]
 	c.blocks = c.blocks[n:]
 	for more := mayStartWorker && len(c.blocks) >= c.workerThreshold(); more && c.startWorker(); {
-		more = c.run.slot.held && len(c.blocks) >= (c.workers+1)*c.workerThreshold() // leave a slot for this goroutine
+		more = c.run.slot.Held() && len(c.blocks) >= (c.workers+1)*c.workerThreshold() // leave a slot for this goroutine
 	}
 	return morsel, nil
 }
 
 // startWorker starts a worker if a slot is free, and reports whether it did. The caller holds mu.
 func (c *parallelScan) startWorker() bool {
-	t := c.run.slot.spare()
-	if t != nil {
-		c.workers++
-		c.usage.Record(optimization.ParallelScan)
-		c.done.Go(func() { c.runWorker(t) })
+	c.done.Add(1)
+	if !c.run.slot.Go(c.runWorker) {
+		c.done.Done()
+		return false
 	}
-	return t != nil
+	c.workers++
+	c.usage.Record(optimization.ParallelScan)
+	return true
 }
 
-func (c *parallelScan) runWorker(t *slot) {
+func (c *parallelScan) runWorker(t *scheduler.Slot) {
+	defer c.done.Done()
 	err := c.runPlan(t)
-	t.give()
+	t.Release()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.workers--; err != nil && c.err == nil {
@@ -223,7 +226,7 @@ func (c *parallelScan) runWorker(t *slot) {
 }
 
 // runPlan builds a worker's operator tree and runs it over blocks from the queue.
-func (c *parallelScan) runPlan(t *slot) (err error) {
+func (c *parallelScan) runPlan(t *scheduler.Slot) (err error) {
 	r := c.run
 	defer func() {
 		if p := recover(); p != nil { // fail the request, not the process
@@ -232,7 +235,7 @@ func (c *parallelScan) runPlan(t *slot) (err error) {
 		}
 	}()
 	env, x := *r.env, *r.env.Expr
-	env.Help, env.SortKeys = nil, nil // they use the request's own slot and scan, which a worker must not touch
+	env.SortKeys = nil // it uses the request's own scan, which a worker must not touch
 	x.Warnings = &expr.Warnings{Limit: x.Warnings.Limit}
 	env.Expr = &x
 	if env.Stats != nil {
@@ -279,7 +282,7 @@ func (c *parallelScan) finish() error {
 	if c == nil {
 		return nil
 	}
-	c.run.slot.give()
+	c.run.slot.Release()
 	c.done.Wait()
 	c.run.columns[0].counts.add(c.counts)
 	for _, env := range c.envs {
@@ -301,7 +304,7 @@ func (c *parallelScan) stop() {
 type morselScan struct {
 	blockBatch
 	parallel *parallelScan
-	slot     *slot
+	slot     *scheduler.Slot
 	blocks   []*columnar.Block // the rest of the current morsel
 }
 
@@ -312,12 +315,12 @@ func (s *morselScan) Close() error              { return nil }
 
 // NextRows implements executor.Scan.
 func (s *morselScan) NextRows(ctx context.Context) (executor.Batch, error) {
-	if err := s.slot.yield(ctx); err != nil {
+	if err := s.slot.Yield(ctx); err != nil {
 		return executor.Batch{}, err
 	}
 	for {
 		if len(s.blocks) == 0 {
-			if s.slot.s.waiting.Load() > 0 {
+			if s.parallel.run.e.opts.Scheduler.Contended() {
 				return executor.Batch{}, io.EOF
 			}
 			var err error

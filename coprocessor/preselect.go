@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/columnar/replicas"
 )
@@ -137,11 +138,11 @@ func (s *columnScan) runFilters(
 	x := *s.x
 	x.Warnings = &expr.Warnings{}
 	scan := newPositionScan(s.fields, p.keys, blocks, &x)
-	if scan.slot, err = s.run.e.slots.queue(s.run.req.GetContext()); err != nil {
+	if scan.slot, err = s.run.e.queue(s.run.req.GetContext()); err != nil {
 		return nil, err
 	}
-	defer scan.slot.give()
-	if err := scan.slot.take(ctx); err != nil {
+	defer scan.slot.Release()
+	if err := scan.slot.Acquire(ctx); err != nil {
 		return nil, err
 	}
 	leaf := func(*tipb.Executor) (executor.Operator, error) { return scan, nil }
@@ -181,7 +182,7 @@ type positionScan struct {
 	keys      []columnar.ColumnKey
 	blocks    []*columnar.Block
 	next      int
-	slot      *slot
+	slot      *scheduler.Slot
 	positions *column.Builder // of the current block; empty until they are loaded
 }
 
@@ -211,7 +212,7 @@ func (s *positionScan) NextRows(ctx context.Context) (executor.Batch, error) {
 	}
 	s.next++
 	s.positions.Reset()
-	return s.open(s.blocks[s.next-1]), s.slot.yield(ctx)
+	return s.open(s.blocks[s.next-1]), s.slot.Yield(ctx)
 }
 
 // Load implements executor.Scan.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/priority"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/textbatch"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar/replicas"
@@ -58,22 +59,28 @@ func (e *Endpoint) openRange(
 }
 
 func (e *Endpoint) isBusy(now time.Time) bool {
-	return e.Running() > 0 || e.slots.priorities.Outranked(priority.Low, now)
+	return e.Running() > 0 || e.opts.Scheduler.Priorities.Outranked(priority.Low, now)
 }
 
 // buildSlot implements replicas.Slot.
-type buildSlot struct{ slot }
+type buildSlot struct{ *scheduler.Slot }
 
 func (e *Endpoint) newBuildSlot(request *kvrpcpb.Context) replicas.Slot {
-	return &buildSlot{slot{s: e.slots, pacer: e.slots.priorities.Pacer(priorityOf(request), e.opts.Now()), background: request == nil}}
+	slot := e.opts.Scheduler.NewSlot(priorityOf(request))
+	slot.Background = request == nil
+	return buildSlot{slot}
 }
 
-func (b *buildSlot) Yield(ctx context.Context) error {
-	if err := b.take(ctx); err != nil {
+func (b buildSlot) Yield(ctx context.Context) error {
+	if err := b.Acquire(ctx); err != nil {
 		return err
 	}
-	return cmp.Or(b.yield(ctx), ctx.Err())
+	return cmp.Or(b.Slot.Yield(ctx), ctx.Err())
 }
 
-func (b *buildSlot) Spare() (release func()) { return b.help() }
-func (b *buildSlot) Release()                { b.give() }
+func (b buildSlot) Spare() (release func()) {
+	if spare := b.Slot.Spare(); spare != nil {
+		return spare.Release
+	}
+	return nil
+}

@@ -229,14 +229,14 @@ type fairScan struct {
 }
 
 func (f fairScan) Next(ctx context.Context) (executor.Batch, error) {
-	if err := f.run.slot.yield(ctx); err != nil {
+	if err := f.run.slot.Yield(ctx); err != nil {
 		return executor.Batch{}, err
 	}
 	return f.Scan.Next(ctx)
 }
 
 func (f fairScan) NextRows(ctx context.Context) (executor.Batch, error) {
-	if err := f.run.slot.yield(ctx); err != nil {
+	if err := f.run.slot.Yield(ctx); err != nil {
 		return executor.Batch{}, err
 	}
 	return f.Scan.NextRows(ctx)

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/raw"
@@ -99,7 +100,7 @@ func (e *Endpoint) runPlugin(ctx context.Context, req *kvrpcpb.RawCoprocessorReq
 	if err != nil {
 		return nil, err
 	}
-	defer scan.slot.give()
+	defer scan.slot.Release()
 	reader, err := e.opts.Raw.NewReader(ctx, req.Context, req.Ranges[0].GetStartKey(), req.Ranges[len(req.Ranges)-1].GetEndKey())
 	if err != nil {
 		return nil, err
@@ -123,7 +124,7 @@ type pluginScan struct {
 	args   []*column.Builder
 	data   []byte
 	groups []uint32 // all 0
-	slot   *slot
+	slot   *scheduler.Slot
 }
 
 // pluginBatchBytes is the size of the arguments at which a batch ends.
@@ -142,10 +143,10 @@ func (e *Endpoint) newPluginScan(
 		return nil, err
 	}
 	s.state.Resize(1)
-	if s.slot, err = e.slots.queue(req.Context); err != nil {
+	if s.slot, err = e.queue(req.Context); err != nil {
 		return nil, err
 	}
-	return s, s.slot.take(ctx)
+	return s, s.slot.Acquire(ctx)
 }
 
 func (s *pluginScan) addRange(ctx context.Context, reader *raw.Reader, r *kvrpcpb.KeyRange) error {
@@ -189,5 +190,5 @@ func (s *pluginScan) flush(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return s.slot.yield(ctx)
+	return s.slot.Yield(ctx)
 }

@@ -91,9 +91,9 @@ func (a *aggregation) reset(env *Env) (err error) {
 			a.state, err = plan.overState()
 		}
 	}
-	parallel := env.workersFor(optimization.ParallelAggregation) > 1
+	parallel := env.runsPipelines(optimization.ParallelAggregation)
 	if parallel && plan.partitionable() && env.Memory.Share(spillShare, aggSampleBytes) >= aggSampleBytesMin {
-		a.trial = &groupSample{workers: env.Workers}
+		a.trial = &groupSample{workers: env.Parallel.Width()}
 	}
 	return err
 }
@@ -284,7 +284,7 @@ func (a *aggregation) split(ctx context.Context, depth int) (err error) {
 		if a.parts, err = newPartitions(&a.account, a.plan.stateTypes, a.plan.keys(), depth); err != nil {
 			return err
 		}
-		a.parts.overlaps = a.overlaps(a.plan.env.Expr, a.plan.env.workersFor(optimization.ParallelAggregation))
+		a.parts.overlaps = a.overlaps(a.plan.env.Expr, a.plan.env.pipelineWidth(optimization.ParallelAggregation))
 	}
 	t := a.table
 	for from := 0; from < t.count; from += column.BatchSize {

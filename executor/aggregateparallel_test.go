@@ -25,7 +25,7 @@ func TestPartitionedAggregationMatchesSerial(t *testing.T) {
 		fn(tipb.ExprType_Count, bigint, col(4, bigint)), fn(tipb.ExprType_Sum, decimalType(40, 0), col(4, bigint)),
 		fn(tipb.ExprType_Min, bigint, col(4, bigint)), fn(tipb.ExprType_Avg, decimalType(34, 4), col(4, bigint)))
 	with := func(workers int, env *Env) []string {
-		env.Workers = workers
+		env.Parallel = testWorkers(workers)
 		rows, err := rowsUnder(t, env, root, in)
 		require.NoError(t, err)
 		return rows
@@ -52,7 +52,7 @@ func TestPartitionedAggregationReportsWorkerError(t *testing.T) {
 		require.NoError(t, most.AppendTo(out[1]))
 	})
 	env := testEnv()
-	env.Workers = 2
+	env.Parallel = testWorkers(2)
 	root := aggOf(leaf(0), exprs(col(0, bigint)), fn(tipb.ExprType_Sum, fields[1], col(1, fields[1])))
 	op, err := Build(root, func(*tipb.Executor) (Operator, error) { return NewValues(fields, in...), nil }, env)
 	require.NoError(t, err)
@@ -88,6 +88,6 @@ func TestSpilledAggregationInParallel(t *testing.T) {
 // spillingWithWorkers is an environment in which small inputs spill, and take the parallel paths.
 func spillingWithWorkers(fs *spill.MemFS) *Env {
 	env := spilling(fs, 1<<20)
-	env.Workers, env.Expr.Flags = 3, env.Expr.Flags|optimization.Set{}.With(optimization.SizeThresholds).Flags
+	env.Parallel, env.Expr.Flags = testWorkers(3), env.Expr.Flags|optimization.Set{}.With(optimization.SizeThresholds).Flags
 	return env
 }

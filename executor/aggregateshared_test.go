@@ -22,9 +22,9 @@ type testWorker struct {
 	end     error
 }
 
-const testWorkers = 3
+const scanWorkers = 3
 
-func (w *testWorker) Sharing() (*SharedGroups, int, float64) { return w.groups, testWorkers, 0.02 }
+func (w *testWorker) Sharing() (*SharedGroups, int, float64) { return w.groups, scanWorkers, 0.02 }
 
 func (w *testWorker) Next(ctx context.Context) (Batch, error) {
 	b, err := w.Operator.Next(ctx)
@@ -39,10 +39,10 @@ func (w *testWorker) Next(ctx context.Context) (Batch, error) {
 // runSharing runs groupSpelled in several workers, of which the first ends with end. It returns their input and their output.
 func runSharing(t *testing.T, groups *SharedGroups, memory *Memory, keys int, end error) (in, out []Batch, err error) {
 	var reading, running sync.WaitGroup
-	var outs [testWorkers][]Batch
-	var errs [testWorkers]error
-	reading.Add(testWorkers)
-	for i := range testWorkers {
+	var outs [scanWorkers][]Batch
+	var errs [scanWorkers]error
+	reading.Add(scanWorkers)
+	for i := range scanWorkers {
 		rows, env := spelledRows(uint64(i), 1000, 40_000, keys), testEnv()
 		w := &testWorker{NewValues(spelledFields, rows...), groups, &reading, end}
 		env.Partial, env.Repeats, env.Memory, env.ScanWorker = true, true, memory, w

@@ -91,7 +91,7 @@ func (s *singletonBypass) chooseKeys(p *groupPlan, withStrings bool) (err error)
 // hash computes the missing hashes.
 func (s *singletonBypass) hash(ctx context.Context, p *groupPlan) error {
 	batches := s.batches[s.hashed:]
-	err := inParallel(ctx, len(batches), len(s.hashers), func(worker, i int) error {
+	err := p.env.Parallel.ForEach(ctx, len(batches), func(worker, i int) error {
 		b := &batches[i]
 		b.hashes = s.hashers[worker].Hash(pickColumns(b.Cols, s.keys), b.Rows, slices.Grow(b.hashes[:0], b.Rows))
 		return nil

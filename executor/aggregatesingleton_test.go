@@ -51,7 +51,7 @@ func TestSingletonBypassMatchesSerial(t *testing.T) {
 			})
 			result := func(workers int) []string {
 				env := testEnv()
-				env.Workers = workers
+				env.Parallel = testWorkers(workers)
 				op, err := Build(root, func(*tipb.Executor) (Operator, error) { return NewValues(fields, slices.Clone(in)...), nil }, env)
 				require.NoError(t, err)
 				got, err := drain(t, op)
@@ -74,7 +74,7 @@ func TestSingletonBypassSpills(t *testing.T) {
 		in := integerRows(10, rows, func(i int) int { return i - i%20/19*15 })
 		fs := &spill.MemFS{}
 		env := lowerThresholds(spilling(fs, 1<<30))
-		env.Workers = 2
+		env.Parallel = testWorkers(2)
 		require.Equal(t, integerResult(t, testEnv(), root, in), integerResult(t, env, root, in), "%d rows", rows)
 		require.Zero(t, fs.Len())
 	}

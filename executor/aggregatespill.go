@@ -50,7 +50,7 @@ func (a *aggregation) mergeWorkers() int {
 	for _, p := range a.pending {
 		largest = max(largest, p.run.RawBytes()*3/2+bytesPerGroup*p.run.Rows())
 	}
-	workers := a.plan.env.workersFor(optimization.ParallelAggregation)
+	workers := a.plan.env.pipelineWidth(optimization.ParallelAggregation)
 	return int(min(int64(min(workers, len(a.pending))), a.memory.Share(spillAbove, math.MaxInt64)/largest))
 }
 
@@ -81,4 +81,11 @@ func (a *aggregation) nextMergeJob(context.Context) (poolJob, error) {
 		defer func() { err = errors.Join(err, own.Close()) }()
 		return emitAll(ctx, own, func(b Batch) Batch { return b }, emit)
 	}, nil
+}
+
+func (e *Env) pipelineWidth(id optimization.ID) int {
+	if !e.runsPipelines(id) {
+		return 1
+	}
+	return e.Parallel.Width()
 }

@@ -108,7 +108,7 @@ func BenchmarkAggSpread(b *testing.B) {
 	in := intRows(2<<20, func(int) int64 { return rng.Int64N(400_000) * 1_000_003 })
 	env := func() *Env {
 		e := testEnv()
-		e.Workers = 2
+		e.Parallel = testWorkers(2)
 		return e
 	}
 	benchmarkIn(b, env, aggOf(leaf(0), exprs(col(0, bigint)), fn(tipb.ExprType_Count, bigint, intConst(1))),

@@ -5,6 +5,7 @@ package executor
 type decorator struct{ Operator }
 
 func (d decorator) AllowEncoded()                { AllowEncoded(d.Operator) }
+func (d decorator) AcceptMorsels()               { AcceptMorsels(d.Operator) }
 func (d decorator) Narrow(col int, keys *KeySet) { Narrow(d.Operator, col, keys) }
 func (d decorator) Top(col int, top *TopRows)    { TellTop(d.Operator, col, top) }
 func (d decorator) Lasting() bool                { return hasStableBatches(d.Operator) }

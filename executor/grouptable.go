@@ -261,7 +261,7 @@ func (p *groupPlan) newStates() (*groupTable, error) {
 			return nil, err
 		}
 		if d, ok := acc.(*agg.Distinct); ok {
-			d.Workers = p.env.workersFor(optimization.ParallelAggregation)
+			d.Workers = p.env.pipelineWidth(optimization.ParallelAggregation)
 		}
 		t.funcs = append(t.funcs, aggFunc{Accumulator: acc, funcPlan: fn, cols: make([]arrow.Array, len(fn.args))})
 	}

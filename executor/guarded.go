@@ -1,26 +1,9 @@
 package executor
 
-import (
-	"fmt"
-	"runtime/debug"
-)
+import "github.com/scree-db/scree/executor/scheduler"
 
 // PanicError is a panic that failed a query instead of the process.
-type PanicError struct {
-	Value any
-	Stack []byte
-}
+type PanicError = scheduler.PanicError
 
-func (e *PanicError) Error() string {
-	return fmt.Sprintf("internal error: %v; see the server's log", e.Value)
-}
-
-// Guarded runs f and converts a panic into a *PanicError. Worker goroutines use it so that a bug fails the query, not the process.
-func Guarded(f func() error) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = &PanicError{Value: p, Stack: debug.Stack()}
-		}
-	}()
-	return f()
-}
+// Guarded runs f and converts a panic into a *PanicError.
+func Guarded(f func() error) error { return scheduler.Guarded(f) }

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/scheduler"
 )
 
 // The harness: tables are written as text, one string a row with cells between commas; every operator case runs over
@@ -184,6 +185,11 @@ func formatRow(b Batch, row int, fields []*tipb.FieldType) string {
 }
 
 func testEnv() *Env { return &Env{Expr: &expr.Context{DivPrecisionIncrement: 4}} }
+
+// testWorkers returns the share of a query that has a machine with n cores to itself.
+func testWorkers(n int) scheduler.Query {
+	return scheduler.New(scheduler.Options{Cores: max(n, 1)}).Query(0)
+}
 
 // run builds root over tables (whose scans are leaf(i)) in every shape and checks the rows; sorted forgets their order.
 func run(t *testing.T, root *tipb.Executor, env func() *Env, sorted bool, want []string, in ...table) {

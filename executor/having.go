@@ -49,7 +49,7 @@ func newHavingFilter(d *tipb.Selection, in Operator, env *Env) (*havingFilter, e
 		return nil, &UnsupportedError{What: "selection of groups without an aggregation"}
 	}
 	filter, err := expr.NewFilter(d.RpnConditions[0].Exprs, in.Fields(), env.Expr)
-	groups.cuts = &boundaryGroups{unknown: env.Workers > 1 || !coversKeyRanges(groups.in)}
+	groups.cuts = &boundaryGroups{unknown: !env.Sequential && env.Parallel.Width() > 1 || !coversKeyRanges(groups.in)}
 	if returnsUnmatchedLater(groups.in) {
 		groups.order = nil // an early flush would split groups that boundaryGroups reports as complete
 	}

@@ -48,11 +48,13 @@ type hashJoin struct {
 	cond  *pairConditions
 	index *nullAwareIndex // may be nil
 
-	desc   *tipb.Join
-	env    *Env
-	team   *parallelProbe // that probes; nil: this goroutine does
-	member bool           // of a team: its leader puts out the rows of the build side
-	probed int            // rows and candidates, before there is one
+	desc *tipb.Join
+	env  *Env
+	// parallel has the results of workers. They may take over once probed, which counts rows and candidates, is large.
+	parallel   parallelOutput
+	mayUseTeam bool
+	probed     int
+	member     bool // this is a worker's copy of another join
 
 	split *joinSplit // what is in files; nil: none can be
 	built bool
@@ -137,7 +139,8 @@ func newHashJoin(d *tipb.Join, inputs []Operator, env *Env) (*hashJoin, error) {
 func (j *hashJoin) reset(env *Env) error {
 	d, build, probe := j.desc, j.build, j.probe
 	*j = hashJoin{kind: j.kind, desc: d, env: env, left: j.left, right: j.right, fields: j.fields, buildLeft: j.buildLeft,
-		nullAware: j.nullAware, build: build, probe: probe, cond: j.cond, output: j.output, account: newAccount(env)}
+		nullAware: j.nullAware, build: build, probe: probe, cond: j.cond, output: j.output, account: newAccount(env),
+		parallel: parallelOutput{accepted: j.parallel.accepted}}
 	*probe = probeSide{joinSide: probe.joinSide, dense: probe.dense, groups: probe.groups[:0], pairs: probe.pairs}
 	probe.pairs.reset()
 	probe.readLate(j)
@@ -210,10 +213,10 @@ func (j *hashJoin) compile(d *tipb.Join, env *Env) error {
 func (j *hashJoin) Fields() []*tipb.FieldType { return j.fields }
 
 func (j *hashJoin) Close() error {
-	j.team.stop()
+	err := j.parallel.close()
 	j.account.close()
 	j.index.close()
-	return errors.Join(closeAll([]Operator{j.left, j.right}), j.split.close())
+	return errors.Join(err, closeAll([]Operator{j.left, j.right}), j.split.close())
 }
 
 func (j *hashJoin) Next(ctx context.Context) (Batch, error) {
@@ -230,21 +233,8 @@ func (j *hashJoin) Next(ctx context.Context) (Batch, error) {
 			return Batch{}, err
 		}
 		if !j.probe.active {
-			if j.shouldParallelize() {
-				var err error
-				if j.team, err = newParallelProbe(ctx, j); err != nil {
-					return Batch{}, err
-				}
-			}
-			if j.team != nil {
-				b, err := j.team.nextBatch(ctx)
-				if !errors.Is(err, io.EOF) {
-					return b, err
-				}
-				j.team.gatherStates(j.builtState)
-				j.team.collectWarnings()
-				j.done = true
-				continue
+			if b, err := j.parallel.next(ctx); !errors.Is(err, io.EOF) {
+				return b, err
 			}
 			if err := j.nextProbe(ctx); err != nil {
 				return Batch{}, err
@@ -278,6 +268,9 @@ func (j *hashJoin) prepare(ctx context.Context) error {
 	j.done = len(j.build.order) == 0 && !j.kind.mark && !j.kind.anti && !j.probeKept()
 	j.index = newNullAwareIndex(j)
 	j.pushRuntimeFilters()
+	if j.mayUseTeam = j.canProbeInParallel(); j.mayUseTeam {
+		AcceptMorsels(j.probe.in)
+	}
 	return nil
 }
 
@@ -306,7 +299,13 @@ func (j *hashJoin) probeNoted() bool { return j.probeKept() || !j.kind.pairs && 
 
 // nextProbe takes the next batch of the probe side and looks its keys up.
 func (j *hashJoin) nextProbe(ctx context.Context) error {
+	if j.mayUseTeam && j.probed >= parallelThreshold(j.env.Expr) {
+		return j.probeInParallel(ctx, j.probe.source.morsels(j.probe.in))
+	}
 	b, err := j.probe.next(ctx, j.build)
+	if m := AsMorsels(err); m != nil {
+		return j.probeInParallel(ctx, m)
+	}
 	if err == io.EOF {
 		j.done = true
 		return nil

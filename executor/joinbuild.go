@@ -63,7 +63,7 @@ func (t joinTable) forAnother() joinTable {
 // reset empties the side, whose memory is charged to an account.
 func (b *buildSide) reset(to *account, env *Env) (err error) {
 	b.rows.truncate()
-	*b = buildSide{joinSide: b.joinSide, keyTypes: b.keyTypes, rows: b.rows, x: env.Expr, account: to, workers: env.Workers}
+	*b = buildSide{joinSide: b.joinSide, keyTypes: b.keyTypes, rows: b.rows, x: env.Expr, account: to, workers: env.Parallel.Width()}
 	if len(b.keyTypes) > 0 {
 		b.grouper, err = agg.NewGrouperFor(b.keyTypes, b.x)
 	}

@@ -196,7 +196,7 @@ func (j *hashJoin) marks(rows []rowState) arrow.Array {
 
 // nextTail puts out rows of the build side by their state.
 func (j *hashJoin) nextTail() (Batch, error) {
-	if !j.buildKept() || j.member {
+	if !j.buildKept() {
 		return Batch{}, io.EOF
 	}
 	var rows []int32
@@ -236,7 +236,7 @@ func (j *hashJoin) AllowEncoded() {
 		return
 	}
 	j.output.lazy = true
-	if j.split == nil && j.env.Workers < 2 && j.probe.scan == nil {
+	if j.split == nil && !j.env.runsPipelines(optimization.ParallelJoin) && j.probe.scan == nil {
 		AllowEncoded(j.probe.in)
 	}
 }

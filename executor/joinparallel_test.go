@@ -41,7 +41,7 @@ func TestParallelProbeMatchesSerial(t *testing.T) {
 		}
 		with := func(workers int) []string {
 			env := testEnv()
-			env.Workers = workers
+			env.Parallel = testWorkers(workers)
 			rows, err := rowsUnder(t, env, root, sides...)
 			require.NoError(t, err)
 			return rows
@@ -56,7 +56,7 @@ func TestParallelProbeMatchesSerial(t *testing.T) {
 func TestParallelProbeStopsEarly(t *testing.T) {
 	probe, build := randomTable(7, parallelMinRows+5000, 5000), randomTable(8, 3000, 5000)
 	env := testEnv()
-	env.Workers = 3
+	env.Parallel = testWorkers(3)
 	join := joinOf(tipb.JoinType_TypeLeftOuterJoin, exprs(col(0, bigint)), exprs(col(0, bigint)))
 	rows, err := rowsUnder(t, env, limitOf(join, parallelMinRows+1000), probe, build)
 	require.NoError(t, err)

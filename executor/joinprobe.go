@@ -13,10 +13,11 @@ import (
 // columns that decide are decoded of all rows.
 type probeSide struct {
 	*joinSide
-	scan  Scan  // nil: all columns come at once
-	early []int // the columns that keys and conditions read
-	few   probePrefilter
-	cols  []arrow.Array
+	scan   Scan  // nil: all columns come at once
+	early  []int // the columns that keys and conditions read
+	few    probePrefilter
+	source batchSource
+	cols   []arrow.Array
 	// What is done with the columns, of which that of the probe side numbered 0 is the one numbered first.
 	output *joinOutput
 	cond   *pairConditions
@@ -86,7 +87,7 @@ func (p *probeSide) readLate(j *hashJoin) {
 // next reads a batch; of a scan that waits, the columns that start needs.
 func (p *probeSide) next(ctx context.Context, build *buildSide) (Batch, error) {
 	if p.scan == nil {
-		return p.in.Next(ctx)
+		return p.source.next(ctx, p.in)
 	}
 	b, err := p.few.next(ctx, p.scan, build)
 	if err != nil {

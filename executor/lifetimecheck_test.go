@@ -17,12 +17,10 @@ func twoNumberBatches() []Batch {
 
 // A consumer that keeps memory sees it overwritten, and one that trusts the identity of an array sees the same array again.
 func TestLifetimeCheckExposesLateReaders(t *testing.T) {
-	source := &singleBatchSource{fields: types(bigint)}
-	op := checkLifetimes(source)
+	op := checkLifetimes(NewValues(types(bigint), twoNumberBatches()...))
 	var arrays []arrow.Array
 	var values [][]int64
-	for i, b := range twoNumberBatches() {
-		source.batch = &b
+	for i := range 2 {
 		got, err := op.Next(context.Background())
 		require.NoError(t, err)
 		arrays, values = append(arrays, got.Cols[0]), append(values, got.Cols[0].(*array.Int64).Int64Values())
@@ -36,7 +34,7 @@ func TestLifetimeCheckExposesLateReaders(t *testing.T) {
 
 func TestLifetimeCheckExposesEarlyWriters(t *testing.T) {
 	b := twoNumberBatches()[0]
-	op := checkLifetimes(&singleBatchSource{fields: types(bigint), batch: &b})
+	op := checkLifetimes(NewValues(types(bigint), b))
 	_, err := op.Next(context.Background())
 	require.NoError(t, err)
 	b.Cols[0].(*array.Int64).Int64Values()[0]++

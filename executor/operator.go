@@ -14,6 +14,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -22,6 +23,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -49,11 +51,10 @@ type Env struct {
 	Stats *Stats
 	// Spill is where sorts, aggregations and joins put rows once half of Memory is used; nil: they fail at its limit.
 	Spill *spill.Dir
-	// Workers is how many goroutines an operator may use at a time; 0 means one. A store has one for each of a request's trees.
-	Workers int
-	// Help gives an operator another goroutine's share of the machine for a moment, until it calls done; nil if there is none to spare, or Help
-	// is nil.
-	Help func() (done func())
+	// Parallel is the query's share of the idle cores. The zero value keeps all work on the caller's goroutine.
+	Parallel scheduler.Query
+	// Sequential forbids parallel pipelines, which read their input ahead. Loops over rows in memory may still use Parallel.
+	Sequential bool
 	// ScanWorker, if not nil, lets a partial aggregation share its groups with the other workers of its scan.
 	ScanWorker ScanWorker
 	// Withhold, if not nil, is told when an operator begins (1) and ceases (-1) to hold back rows of its last input batch. Meanwhile
@@ -97,12 +98,32 @@ const loweredBatchRows = optimization.DefaultBatchRows
 // batchRows returns the maximum number of rows in the batches that an operator produces.
 func batchRows(x *expr.Context) int { return x.BatchRows() }
 
-// workersFor returns how many goroutines a parallel fast path may use: none if it is disabled.
-func (e *Env) workersFor(id optimization.ID) int {
-	if !e.Expr.Enabled(id) {
-		return 0
+// UseScheduler sets Parallel, once Expr is set. If size thresholds are lowered, an optimization.Variation may replace it.
+func (e *Env) UseScheduler(q scheduler.Query) {
+	if e.Parallel = q; e.Expr.Enabled(optimization.SizeThresholds) {
+		return
 	}
-	return e.Workers
+	if n := optimization.CurrentVariation().Workers; n > 0 {
+		e.Parallel.Scheduler, e.Parallel.Workers = scheduler.New(scheduler.Options{Cores: n}), n
+	}
+}
+
+// workersFor returns the workers that a parallel fast path may use: only the caller if it is disabled.
+func (e *Env) workersFor(id optimization.ID) scheduler.Query {
+	if !e.Expr.Enabled(id) {
+		return scheduler.Query{}
+	}
+	return e.Parallel
+}
+
+// workersWithin returns as many workers as the query's memory allows if each needs so many bytes, but at least two.
+func (e *Env) workersWithin(bytes int64) scheduler.Query {
+	return e.Parallel.AtMost(int(max(min(e.Memory.Share(1, math.MaxInt64)/bytes, math.MaxInt32), 2)))
+}
+
+// runsPipelines reports whether the operator of a parallel fast path may start a parallel pipeline.
+func (e *Env) runsPipelines(id optimization.ID) bool {
+	return !e.Sequential && e.workersFor(id).Width() > 1
 }
 
 // lazyScan returns op as a scan whose columns are decoded on demand, if it is one and late materialization is enabled.

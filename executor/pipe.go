@@ -17,6 +17,7 @@ import (
 type selection struct {
 	Operator
 	filter *expr.Filter
+	desc   *tipb.Executor
 }
 
 func newSelection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
@@ -30,14 +31,30 @@ func newSelection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, erro
 	if scan, ok := env.lazyScan(inputs[0]); ok {
 		return &scanSelection{Scan: scan, filter: filter}, nil
 	}
-	return &selection{Operator: inputs[0], filter: filter}, nil
+	return &selection{Operator: inputs[0], filter: filter, desc: e}, nil
+}
+
+func (s *selection) Lasting() bool { return hasStableBatches(s.Operator) }
+
+func (s *selection) AcceptMorsels() {
+	if !anyVolatile(s.desc.Selection.Conditions) {
+		AcceptMorsels(s.Operator)
+	}
+}
+
+// withCopy returns err. If that is a pipeline, its workers run the streaming operator of e too.
+func withCopy(err error, e *tipb.Executor, build func(*tipb.Executor, []Operator, *Env) (Operator, error)) error {
+	if m := AsMorsels(err); m != nil {
+		m.Then(func(w *Worker, in Operator) (Operator, error) { return build(e, []Operator{in}, w.Env) })
+	}
+	return err
 }
 
 func (s *selection) Next(ctx context.Context) (Batch, error) {
 	for {
 		b, err := s.Operator.Next(ctx)
 		if err != nil {
-			return Batch{}, err
+			return Batch{}, withCopy(err, s.desc, newSelection)
 		}
 		if b.Sel, err = s.filter.Apply(b); err != nil {
 			return Batch{}, err
@@ -102,6 +119,7 @@ type projection struct {
 	exprs  []expr.Expr
 	fields []*tipb.FieldType
 	cols   []arrow.Array
+	desc   *tipb.Executor
 }
 
 func newProjection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
@@ -109,7 +127,7 @@ func newProjection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, err
 	if err != nil {
 		return nil, err
 	}
-	p := &projection{in: inputs[0], exprs: exprs, fields: typesOf(exprs), cols: make([]arrow.Array, len(exprs))}
+	p := &projection{in: inputs[0], exprs: exprs, fields: typesOf(exprs), cols: make([]arrow.Array, len(exprs)), desc: e}
 	if wide := wideColumns(e.Projection.Exprs); len(wide) > 0 {
 		return &wideProjection{projection: p, wide: wide, step: wideStepFirst, slicer: batchSlicer{withhold: env.Withhold}}, nil
 	}
@@ -119,10 +137,17 @@ func newProjection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, err
 func (p *projection) Fields() []*tipb.FieldType { return p.fields }
 func (p *projection) Close() error              { return p.in.Close() }
 
+// AcceptMorsels is refused for long strings too, whose intermediate results are not charged.
+func (p *projection) AcceptMorsels() {
+	if exprs := p.desc.Projection.Exprs; !anyVolatile(exprs) && len(wideColumns(exprs)) == 0 {
+		AcceptMorsels(p.in)
+	}
+}
+
 func (p *projection) Next(ctx context.Context) (Batch, error) {
 	b, err := p.in.Next(ctx)
 	if err != nil {
-		return Batch{}, err
+		return Batch{}, withCopy(err, p.desc, newProjection)
 	}
 	if err := evalAll(p.exprs, b, p.cols); err != nil {
 		return Batch{}, err

@@ -68,7 +68,7 @@ func TestRollupMatchesExpand(t *testing.T) {
 	})
 	require.Greater(t, len(want), 2000)
 	several := testEnv()
-	several.Workers = 3
+	several.Parallel = testWorkers(3)
 	for _, env := range []*Env{testEnv(), several, spilling(fs, 1_000_000)} {
 		got := rows(env, func(in Operator) (Operator, error) { return NewRollup(levels, steps, in, env) })
 		require.Equal(t, want, got)

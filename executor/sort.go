@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"math"
-	"runtime"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -40,10 +40,8 @@ type sorted struct {
 	runs      []*spill.Run
 	marks     []frameMark // of the runs, for a TopN
 	merge     *merger     // of the runs
-	// workers is how many goroutines may sort, and workersMax how many with those that help gives.
-	workers, workersMax int
-	help                func() (done func())
-	count               *atomic.Uint64 // see Env.Sorted; nil after Close
+	workers   scheduler.Query
+	count     *atomic.Uint64 // see Env.Sorted; nil after Close
 	account
 }
 
@@ -71,10 +69,7 @@ func (s *sorted) reset(env *Env) error {
 	rows.truncate()
 	*s = sorted{in: s.in, x: env.Expr, specs: specs, rows: rows, limit: s.limit, count: env.Sorted, account: newAccount(env)}
 	if env.Expr.Enabled(optimization.ParallelSort) {
-		s.workers, s.workersMax, s.help = env.Workers, max(env.Workers, 1), env.Help
-		if s.help != nil {
-			s.workersMax = max(s.workersMax, runtime.GOMAXPROCS(0))
-		}
+		s.workers = env.Parallel
 		s.inChunks, s.large = len(specs) > 0, rangeSort{x: env.Expr, specs: specs, places: rows.places}
 	}
 	return nil
@@ -145,23 +140,12 @@ func (s *sorted) size() int64 {
 // rangesPerRound returns how many ranges are sorted before their rows are returned: several for each worker, if memory permits.
 func (s *sorted) rangesPerRound() int {
 	const rangesPerWorker = 4
-	most := min(int64(rangesPerWorker*s.workersMax), int64(s.large.rangeCount()))
+	most := min(int64(rangesPerWorker*s.workers.Width()), int64(s.large.rangeCount()))
 	return int(max(min(s.memory.Share(16, math.MaxInt64)/s.large.rangeBytes(), most), 1))
 }
 
-// withWorkers calls f with the number of goroutines that it may use, including those that help provides for that time.
-func (s *sorted) withWorkers(f func(workers int) error) error {
-	workers, most := max(s.workers, 1), s.rangesPerRound()
-	for s.help != nil && workers < most {
-		done := s.help()
-		if done == nil {
-			break
-		}
-		defer done()
-		workers++
-	}
-	return f(min(workers, most))
-}
+// roundWorkers returns the workers that have memory for a range.
+func (s *sorted) roundWorkers() scheduler.Query { return s.workers.AtMost(s.rangesPerRound()) }
 
 // sort prepares the collected rows for nextSorted.
 func (s *sorted) sort(ctx context.Context) error {
@@ -181,21 +165,13 @@ func (s *sorted) split(ctx context.Context) (bound []arrow.Array, err error) {
 	if s.rows.rows > 0 {
 		s.large.add(s.rows.detach(false))
 	}
-	err = s.withWorkers(func(workers int) error {
-		bound, err = s.large.split(ctx, s.limit, workers)
-		return err
-	})
-	return bound, err
+	return s.large.split(ctx, s.limit, s.roundWorkers())
 }
 
 // nextSorted returns copies of the next rows up to the limit, or none at the end. A small input yields at most count batches.
 func (s *sorted) nextSorted(ctx context.Context, count int, shape batchShape) (batches []Batch, err error) {
 	if s.large.rows > 0 {
-		err = s.withWorkers(func(workers int) error {
-			batches, err = s.large.sortNext(ctx, s.rangesPerRound(), workers, shape)
-			return err
-		})
-		return batches, err
+		return s.large.sortNext(ctx, s.rangesPerRound(), s.roundWorkers(), shape)
 	}
 	for len(s.order) > 0 && len(batches) < count {
 		n := min(shape.rows, len(s.order))
@@ -271,7 +247,7 @@ func (s *sorted) refill(ctx context.Context) (err error) {
 		err = errors.Join(s.ahead.wait(), checkpoint(ctx))
 		s.batches, s.following = s.following, nil
 	}
-	if err == nil && s.overlaps(s.x, s.workers) && s.large.next < len(s.large.wanted) {
+	if err == nil && s.overlaps(s.x, s.workers.Width()) && s.large.next < len(s.large.wanted) {
 		count := (s.rangesPerRound() + 1) / 2 // two rounds share the memory
 		s.ahead.start(func() (err error) {
 			s.following, err = s.large.sortNext(context.WithoutCancel(ctx), count, s.workers, shape) // ctx may end with this call

@@ -67,15 +67,15 @@ func sortByRanges(t *testing.T, rng *rand.Rand, specs []sortSpec, keys []arrow.A
 			cols[1+k].AppendRows(keys[k], rows)
 		}
 		if r.add(cols); rng.IntN(10) == 0 {
-			_, err := r.split(ctx, limit, workers)
+			_, err := r.split(ctx, limit, testWorkers(workers))
 			require.NoError(t, err)
 		}
 	}
-	_, err := r.split(ctx, limit, workers)
+	_, err := r.split(ctx, limit, testWorkers(workers))
 	require.NoError(t, err)
 	require.Less(t, slices.Max(r.wanted), len(all)/2, "ties must not make ranges uneven")
 	for {
-		batches, err := r.sortNext(ctx, 3, workers, batchShape{rows: 10, columns: 1})
+		batches, err := r.sortNext(ctx, 3, testWorkers(workers), batchShape{rows: 10, columns: 1})
 		require.NoError(t, err)
 		if len(batches) == 0 {
 			return order

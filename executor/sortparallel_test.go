@@ -22,7 +22,7 @@ func TestParallelSortMatchesSerial(t *testing.T) {
 	}}}
 	with := func(workers int) []string {
 		env := testEnv()
-		if env.Workers = workers; workers == 0 {
+		if env.Parallel = testWorkers(workers); workers == 0 {
 			env.Expr.Flags = optimization.Set{}.With(optimization.ParallelSort).Flags
 		}
 		rows, err := rowsUnder(t, env, root, in)

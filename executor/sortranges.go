@@ -2,15 +2,13 @@ package executor
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"sync"
-	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/scheduler"
 )
 
 // rangeSort is a sample sort of whole rows (optimization.ParallelSort).
@@ -93,13 +91,13 @@ func (r *rangeSort) rangeBytes() int64 {
 
 // split orders each chunk by range, and drops the ranges that have none of the first limit rows. If it drops any, it returns the
 // sort keys of a row that is not before any of those that remain.
-func (r *rangeSort) split(ctx context.Context, limit, workers int) (bound []arrow.Array, err error) {
+func (r *rangeSort) split(ctx context.Context, limit int, workers scheduler.Query) (bound []arrow.Array, err error) {
 	by, err := r.chooseSplitters(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r.workers = make([]rangeWorker, workers)
-	err = inParallel(ctx, len(r.chunks), workers, func(worker, i int) error {
+	r.workers = make([]rangeWorker, workers.Width())
+	err = workers.ForEach(ctx, len(r.chunks), func(worker, i int) error {
 		by.assign(r.chunks[i], r.places, &r.workers[worker])
 		return nil
 	})
@@ -121,8 +119,8 @@ func (r *rangeSort) split(ctx context.Context, limit, workers int) (bound []arro
 }
 
 // reorder moves the rows of the wanted ranges into their order within each chunk, and drops the others.
-func (r *rangeSort) reorder(ctx context.Context, workers int) error {
-	err := inParallel(ctx, len(r.chunks), workers, func(worker, i int) error {
+func (r *rangeSort) reorder(ctx context.Context, workers scheduler.Query) error {
+	err := workers.ForEach(ctx, len(r.chunks), func(worker, i int) error {
 		r.chunks[i].reorder(len(r.wanted), &r.workers[worker])
 		return nil
 	})
@@ -178,15 +176,15 @@ func (w *rangeWorker) emptyColumns(like []*column.Builder) []*column.Builder {
 type batchShape struct{ rows, columns int }
 
 // sortNext sorts the next ranges, at most count, and returns their wanted rows. It returns no batch only after the last range.
-func (r *rangeSort) sortNext(ctx context.Context, count, workers int, shape batchShape) ([]Batch, error) {
+func (r *rangeSort) sortNext(ctx context.Context, count int, workers scheduler.Query, shape batchShape) ([]Batch, error) {
 	for r.next < len(r.wanted) && r.wanted[r.next] == 0 {
 		r.next++
 	}
 	sorted := make([][]Batch, min(count, len(r.wanted)-r.next))
-	for len(r.workers) < min(workers, len(sorted)) {
+	for len(r.workers) < min(workers.Width(), len(sorted)) {
 		r.workers = append(r.workers, rangeWorker{})
 	}
-	err := inParallel(ctx, len(sorted), workers, func(worker, i int) (err error) {
+	err := workers.ForEach(ctx, len(sorted), func(worker, i int) (err error) {
 		sorted[i], err = r.sortRange(ctx, r.next+i, &r.workers[worker], shape)
 		return err
 	})
@@ -245,25 +243,4 @@ func (c *sortChunk) appendTo(b *column.Builder, col int, rows []int32) error {
 	}
 	b.Appended(len(rows))
 	return nil
-}
-
-// inParallel calls f for each of n tasks, in up to so many goroutines including the caller's, and waits for all calls. A worker
-// stops at its first error, or when ctx is done.
-func inParallel(ctx context.Context, n, workers int, f func(worker, task int) error) error {
-	var next atomic.Int64
-	errs := make([]error, max(min(workers, n), 1))
-	work := func(worker int) {
-		for task := int(next.Add(1)) - 1; task < n && errs[worker] == nil; task = int(next.Add(1)) - 1 {
-			if errs[worker] = checkpoint(ctx); errs[worker] == nil {
-				errs[worker] = Guarded(func() error { return f(worker, task) })
-			}
-		}
-	}
-	var done sync.WaitGroup
-	for worker := 1; worker < len(errs); worker++ {
-		done.Go(func() { work(worker) })
-	}
-	work(0)
-	done.Wait()
-	return errors.Join(errs...)
 }

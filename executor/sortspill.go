@@ -44,10 +44,10 @@ func (s *sorted) spill(ctx context.Context) error {
 // writeRun compresses several frames at a time if the sort has workers.
 func (s *sorted) writeRun(ctx context.Context, w *spill.Writer, shape batchShape) error {
 	const framesPerWorker = 4
-	workers, frames := 1, 1
-	if s.overlaps(s.x, s.workers) {
-		workers = min(s.workers, writersMax)
-		frames = workers * framesPerWorker
+	workers, frames := s.workers.AtMost(1), 1
+	if s.overlaps(s.x, s.workers.Width()) {
+		workers = s.workers.AtMost(writersMax)
+		frames = workers.Width() * framesPerWorker
 	}
 	for {
 		batches, err := s.nextSorted(ctx, frames, shape)
@@ -56,7 +56,7 @@ func (s *sorted) writeRun(ctx context.Context, w *spill.Writer, shape batchShape
 		}
 		for round := range slices.Chunk(batches, frames) {
 			encoded := make([]spill.Frame, len(round))
-			err := inParallel(ctx, len(round), workers, func(_, i int) (err error) {
+			err := workers.ForEach(ctx, len(round), func(_, i int) (err error) {
 				encoded[i], err = s.dir.Encode(round[i])
 				return err
 			})
@@ -108,14 +108,15 @@ func rowsOf(bytes, total int64, rows int) int {
 // layout tells the merger what the runs hold.
 func (s *sorted) layout() runLayout {
 	return runLayout{
-		dir: s.dir, types: s.rows.types(), specs: s.specs, places: s.rows.places, limit: s.limit, overlaps: s.overlaps(s.x, s.workers),
+		dir: s.dir, types: s.rows.types(), specs: s.specs, places: s.rows.places, limit: s.limit,
+		overlaps: s.overlaps(s.x, s.workers.Width()),
 	}
 }
 
 // fanIn is how many runs have a batch in memory at a time, each twice: packed and not, and perhaps the next one.
 func (s *sorted) fanIn() int {
 	frame, copies := int64(1), int64(2)
-	if s.overlaps(s.x, s.workers) {
+	if s.overlaps(s.x, s.workers.Width()) {
 		copies++
 	}
 	for _, r := range s.runs {

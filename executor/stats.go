@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -147,8 +148,26 @@ type observed struct {
 
 func (o *observed) Next(ctx context.Context) (b Batch, err error) {
 	o.measure(func() { b, err = o.Operator.Next(ctx) })
-	o.count(b)
+	if m := AsMorsels(err); m != nil {
+		o.observeWorkers(m)
+	} else if !errors.Is(err, errMorselEnd) {
+		o.count(b)
+	}
 	return b, err
+}
+
+// observeWorkers adds a stage that counts the operator's rows in each worker.
+func (o *observed) observeWorkers(m *Morsels) {
+	var sums []*Summary
+	m.Then(func(_ *Worker, in Operator) (Operator, error) {
+		sums = append(sums, new(Summary))
+		return &observed{decorator: decorator{in}, now: o.now, sum: sums[len(sums)-1]}, nil
+	})
+	m.ended = append(m.ended, func() {
+		for _, s := range sums {
+			o.sum.Add(*s)
+		}
+	})
 }
 
 // measure adds the time of f.

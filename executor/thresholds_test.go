@@ -45,7 +45,7 @@ func TestParallelAggregationSpillsDuringReplay(t *testing.T) {
 	in := integerRows(2, 100, func(i int) int { return i % 40 })
 	fs := &spill.MemFS{}
 	env := lowerThresholds(spilling(fs, 1<<30))
-	env.Workers = 2
+	env.Parallel = testWorkers(2)
 	env.Expr.Flags |= optimization.Set{}.With(optimization.SingletonBypass).Flags
 	before := optimization.ParallelAggregation.Applications()
 	require.Equal(t, integerResult(t, testEnv(), root, in), integerResult(t, env, root, in))
@@ -59,7 +59,7 @@ func TestParallelDistinctWithEmptyPartitions(t *testing.T) {
 	root := aggOf(leaf(0), nil, distinct(fn(tipb.ExprType_Count, bigint, col(0, bigint))))
 	for first := 0; first < 2000; first += 100 {
 		env := lowerThresholds(testEnv())
-		env.Workers = 2
+		env.Parallel = testWorkers(2)
 		in := integerRows(1, 80, func(i int) int { n := first + i%40; return n * n * n })
 		require.Equal(t, []string{"40"}, integerResult(t, env, root, in))
 	}
@@ -106,7 +106,7 @@ func TestWorkerWarningsArriveWithTheLastRow(t *testing.T) {
 	window := windowOf(leaf(0), []*tipb.ByItem{by(false, col(0, bigint))}, nil, nil, fn(tipb.ExprType_Max, bigint, byZero))
 	for id, root := range map[optimization.ID]*tipb.Executor{optimization.ParallelJoin: join, optimization.ParallelWindow: window} {
 		env, before := lowerThresholds(testEnv()), id.Applications()
-		env.Workers, env.Expr.Warnings = 2, &expr.Warnings{}
+		env.Parallel, env.Expr.Warnings = testWorkers(2), &expr.Warnings{}
 		op, err := Build(root, func(*tipb.Executor) (Operator, error) {
 			return NewValues(types(bigint), integerRows(16, rows, func(i int) int { return i })...), nil
 		}, env)

@@ -47,7 +47,7 @@ const (
 // canParallelize reports whether w can run as a parallelWindow. It needs several workers, a PARTITION BY of plain input columns,
 // and no volatile expression.
 func (w *window) canParallelize(d *tipb.Window, env *Env) bool {
-	return env.workersFor(optimization.ParallelWindow) > 1 && len(w.edges.partition) > 0 &&
+	return env.runsPipelines(optimization.ParallelWindow) && len(w.edges.partition) > 0 &&
 		!slices.ContainsFunc(slices.Concat(w.eval.exprs.sources, d.FuncDesc), expr.IsVolatile) &&
 		!slices.ContainsFunc(w.edges.partition, func(k windowKey) bool { return k.place >= w.eval.inputs })
 }
@@ -117,7 +117,7 @@ func (t *parallelWindow) finishLocal(ctx context.Context) error {
 	if t.local = nil; err != nil || t.chunk.last || t.pool != nil {
 		return err
 	}
-	workers := min(t.env.Workers, windowWorkersMax)
+	workers := min(t.env.Parallel.Width(), windowWorkersMax)
 	if held := int64(2 * workers * jobsPerWorker * windowChunkBytes); t.env.Memory.GrowSpare(held) { // for input and results
 		t.reserved = held
 		for range workers {

@@ -34,7 +34,7 @@ func TestParallelWindowMatchesSerial(t *testing.T) {
 		fn(tipb.ExprType_Rank, bigint), fn(tipb.ExprType_Lag, folded, col(1, folded)), fn(tipb.ExprType_Max, bigint, col(4, bigint)))
 	with := func(root *tipb.Executor, workers int, limit int64) []string {
 		env := testEnv()
-		env.Workers, env.Memory = workers, NewMemory(limit)
+		env.Parallel, env.Memory = testWorkers(workers), NewMemory(limit)
 		got, err := rowsUnder(t, env, root, in)
 		require.NoError(t, err)
 		return got

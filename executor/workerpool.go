@@ -5,8 +5,6 @@ import (
 	"errors"
 	"io"
 	"sync"
-
-	"github.com/scree-db/scree/executor/expr"
 )
 
 // workerPool runs the jobs of one operator on several goroutines (intra-operator parallelism). It returns the results in job order,
@@ -35,16 +33,9 @@ type pendingJob struct {
 }
 
 const (
-	// parallelMinRows is the number of rows that an operator processes serially before it starts workers.
-	parallelMinRows = 32 << 10
 	// jobsPerWorker is the number of pending jobs per worker.
 	jobsPerWorker = 2
 )
-
-// parallelThreshold returns parallelMinRows, or its lowered value.
-func parallelThreshold(x *expr.Context) int {
-	return expr.Threshold(x, parallelMinRows, loweredBatchRows)
-}
 
 func newWorkerPool(ctx context.Context, workers, outputs int, next func(context.Context) (poolJob, error)) *workerPool {
 	t := &workerPool{next: next, jobs: make(chan *pendingJob, workers*jobsPerWorker), outputs: outputs}
@@ -122,34 +113,6 @@ func (t *workerPool) stop() {
 		close(t.jobs)
 		t.done.Wait()
 	}
-}
-
-// forWorker returns the environment for operators that run inside a worker. They run serially, do not spill, collect no statistics,
-// and have their own warnings.
-func (e *Env) forWorker() *Env {
-	env, x := *e, *e.Expr
-	x.Warnings = &expr.Warnings{}
-	if e.Expr.Warnings != nil {
-		x.Warnings.Limit = e.Expr.Warnings.Limit
-	}
-	env.Expr, env.Workers, env.Spill, env.Stats = &x, 0, nil, nil
-	return &env
-}
-
-// collectWarnings moves the warnings of a worker, which must be idle, to those of the statement.
-func collectWarnings(to *expr.Warnings, worker *Env) {
-	from := worker.Expr.Warnings
-	to.Merge(from)
-	from.List, from.Count = nil, 0
-}
-
-// Lasting is implemented by operators whose batches can stay valid after the next call of Next. The batches of other operators must
-// be copied before they are passed to another goroutine.
-type Lasting interface{ Lasting() bool }
-
-func hasStableBatches(op Operator) bool {
-	l, ok := op.(Lasting)
-	return ok && l.Lasting()
 }
 
 // emitAll drains op into emit. retain makes each batch safe to keep.

@@ -31,6 +31,7 @@ var layers = []string{
 	"internal/net/pdclient internal/net/checkrpc",
 
 	"storage storage/cachebudget storage/engine/encryption executor/expr executor/spill executor/priority",
+	"executor/scheduler",
 	"executor/agg storage/engine storage/txnrpc",
 	"executor executor/analyze executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog raftstore/slowstore",
 	"storage/columnar/vectorindex",

@@ -13,6 +13,8 @@ type Variation struct {
 	BatchRows int
 	// Seed, if not 0, selects about a third of the thresholds, which keep their normal values.
 	Seed uint64
+	// Workers, if not 0, is the number of cores that a query acts as if it had.
+	Workers int
 }
 
 // DefaultBatchRows is the size of a batch with lowered thresholds, unless a Variation has another.

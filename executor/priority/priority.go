@@ -30,6 +30,9 @@ func (p Priority) level() int {
 	}
 }
 
+// Compare returns a positive number if p is more urgent than other, a negative one if it is less urgent, and otherwise 0.
+func (p Priority) Compare(other Priority) int { return p.level() - other.level() }
+
 const (
 	// activeFor is how long a priority stays active after a request. A busy client sends its next request within that time.
 	activeFor = 10 * time.Millisecond

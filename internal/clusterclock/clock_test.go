@@ -102,8 +102,8 @@ func TestClocksMayStepTogether(t *testing.T) {
 	})
 }
 
-// With one node down, the other two keep the time that was confirmed, also if either of them restarts. A clock that starts far ahead
-// is the exception; see TestSuspendedMachineDoesNotSetTime.
+// With one node down, the other two keep the time that was confirmed, also if either of them restarts. A clock that starts far
+// ahead is the exception; see TestSuspendedMachineDoesNotSetTime.
 func TestTieKeepsConfirmedTime(t *testing.T) {
 	eachDirection(t, func(t *testing.T, skew time.Duration) {
 		n := threeNodes()
@@ -124,7 +124,7 @@ func TestTieKeepsConfirmedTime(t *testing.T) {
 	})
 }
 
-// A machine that was suspended still knows a confirmed time, which is now wrong. Nobody adopts it.
+// A machine that was suspended still knows a confirmed time, which is now wrong. No process adopts it.
 func TestSuspendedMachineDoesNotSetTime(t *testing.T) {
 	start := func(t *testing.T, members ...string) (n *network, all []*process) {
 		n = &network{Members: members}

@@ -231,8 +231,8 @@ func (b *ballot) majority() (agreed span, votes int, ok bool) {
 	return agreed, votes, ok
 }
 
-// earlierAgreement returns the time that a majority has confirmed before. That is only a lower bound, because the monotonic clock of
-// a suspended machine stands still. One machine's word therefore never outweighs a clock that is far ahead of it.
+// earlierAgreement returns the time that a majority has confirmed before. That is only a lower bound, because the monotonic clock
+// of a suspended machine stands still. One machine's word therefore never outweighs a clock that is far ahead of it.
 func (b *ballot) earlierAgreement() (origin, bool) {
 	known, ok := b.last.now, b.last.agreed
 	for _, r := range b.others {

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clusterclock"
@@ -48,7 +49,8 @@ type Cluster struct {
 	modules wasm.Cache
 	log     *slog.Logger
 
-	clock *clusterclock.Clock
+	scheduler *scheduler.Scheduler
+	clock     *clusterclock.Clock
 	// connected is client, for goroutines that start before it is set.
 	connected atomic.Pointer[pdclient.Client]
 
@@ -95,6 +97,8 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 		return nil, errors.Join(err, c.Close())
 	}
 	o.Coprocessor.Spill, o.Coprocessor.Modules, c.memory = c.spill, &c.modules, o.Coprocessor.Memory
+	c.scheduler = o.Coprocessor.NewScheduler()
+	o.Coprocessor.Scheduler = c.scheduler
 	for _, step := range []func(context.Context, ClusterOptions) error{
 		checkCertificate, releaseReserves, c.startClock, c.startPD, c.connect, c.startSharedAutoInc, c.compareClocks, c.rememberDrivers,
 		c.startStores, c.followOrders,
@@ -407,6 +411,9 @@ func (c *Cluster) Zone() string { return c.zone }
 
 // Dir is the data directory, as an absolute path.
 func (c *Cluster) Dir() string { return c.dir }
+
+// Scheduler shares the cores among the stores' requests and a gateway's statements.
+func (c *Cluster) Scheduler() *scheduler.Scheduler { return c.scheduler }
 
 // Spill is where the stores' requests, and a gateway's statements, put rows that exceed their memory. It lives in Dir.
 func (c *Cluster) Spill() *spill.Dir { return c.spill }

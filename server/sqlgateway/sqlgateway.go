@@ -75,6 +75,7 @@ func Start(cluster *node.Cluster, c sqlserver.Config, adjust ...func(*ClientConf
 	c.Client, c.Etcd, c.SafePoints, c.Cluster, c.Placement = g.Client, etcd, cluster.PD(), cluster.PD(), cluster.PD()
 	c.ClusterID, c.Keyspaces, c.Backups = cluster.PD().ClusterID(), cluster.PD().Keyspaces, cluster.Backups()
 	c.BackupOrigin = backup.Origin{Members: cluster.PD().Members, Random: rand.Uint64}
+	c.Scheduler = cluster.Scheduler()
 	c.DataDir, c.Spill, c.Modules, c.Clock = cluster.Dir(), cluster.Spill(), cluster.Modules(), cluster.Clock()
 	c.Backfill, c.AutoIncrement = backfillStores(cluster, c.Logger), cluster.AutoIncrement()
 	if c.LogBin {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"math/rand/v2"
-	"runtime"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -16,6 +15,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/priority"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
@@ -146,7 +146,8 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	if st.intoDeclared && selects && query.From == nil && query.Where == nil { // its only work is to compute the values
 		e.assignResult()
 	}
-	e.env = executor.Env{Expr: &e.expr, Memory: &e.memory, Spill: s.gw.Spill, Workers: runtime.GOMAXPROCS(0), Sorted: &m.sorted}
+	e.env = executor.Env{Expr: &e.expr, Memory: &e.memory, Spill: s.gw.Spill, Sorted: &m.sorted}
+	e.env.UseScheduler(s.gw.Scheduler.Query(priority.Priority(s.groups.running.Load().Control().GetOverridePriority())))
 	e.reads = read.Reader{
 		Gateway: s.gw.Reads, Session: readSession{e}, Context: ctx, State: s.txn, Vars: &s.vars, Exec: &e.env, Group: &s.groups.running,
 		Tally: &m.tally, StartTS: &m.startTS, Selects: selects,

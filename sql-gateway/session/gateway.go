@@ -8,6 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clusterclock"
@@ -69,8 +70,9 @@ type Gateway struct {
 	ViewCache      *matview.Cache
 
 	// Resources and their limits.
-	Memory    *executor.Memory // nil if there is no limit
-	Spill     *spill.Dir       // nil if statements cannot spill
+	Memory    *executor.Memory     // nil if there is no limit
+	Spill     *spill.Dir           // nil if statements cannot spill
+	Scheduler *scheduler.Scheduler // nil if statements run serially
 	Admission *admission.Queue
 	Governor  *resourcegroup.Governor
 	Watches   *resourcegroup.Watches

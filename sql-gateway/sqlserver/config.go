@@ -10,6 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clusterclock"
@@ -68,6 +69,8 @@ type Config struct {
 	Memory *executor.Memory
 	// Spill is where statements put rows that exceed their share of memory; nil: they fail then.
 	Spill *spill.Dir
+	// Scheduler runs the parallel work of statements; nil: the gateway has its own.
+	Scheduler *scheduler.Scheduler
 	// Modules holds compiled WebAssembly modules, perhaps for the stores of the process too; nil: the server has its own.
 	Modules *wasm.Cache
 	// Compatibility is stored in a new cluster. An existing one keeps its own; see Server.IgnoredSettings.

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/recoveryepoch"
@@ -119,7 +120,8 @@ func newGateway(cfg Config) (*session.Gateway, error) {
 		Release: cfg.Version, Started: time.Now(), Clock: cfg.Clock,
 		SkipGrantTables: cfg.SkipGrantTables, Log: log, Tasks: taskgroup.New(),
 		Client: cfg.Client, Views: session.NewViewRegistry(),
-		Memory: cfg.Memory, Spill: cfg.Spill, Modules: cfg.Modules, Admission: admission.NewQueue(cfg.Memory),
+		Scheduler: cmp.Or(cfg.Scheduler, scheduler.New(scheduler.Options{})),
+		Memory:    cfg.Memory, Spill: cfg.Spill, Modules: cfg.Modules, Admission: admission.NewQueue(cfg.Memory),
 		Governor:    resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: log}),
 		Connections: connections.NewRegistry(recorder, log), Insight: recorder, Audit: cfg.Audit,
 		Peers: &peers.Cluster{Clock: cfg.Clock}, Etcd: cfg.Etcd, Cluster: cfg.Cluster, Instances: cfg.Instances,

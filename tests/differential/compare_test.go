@@ -49,6 +49,7 @@ func (f *fixture) lowered(on *session) settings {
 	sizes := []int{1, 1, 2, 3, 7, 16, 16, 16, 64, 64, 200}
 	s := settings{on: on, session: optimization.Set{}.With(optimization.SizeThresholds)}
 	s.variation.BatchRows = sizes[f.random.IntN(len(sizes))]
+	s.variation.Workers = 1 + f.random.IntN(1<<f.random.IntN(7)) // 1 to 64
 	if f.random.IntN(3) > 0 {
 		s.variation.Seed = f.random.Uint64()
 	}

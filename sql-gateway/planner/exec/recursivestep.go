@@ -156,7 +156,7 @@ func (o *opener) residentJoin(p *physical.Join) (executor.Operator, error) {
 	}
 	sub.stats.noteInner(p)
 	env := *o.env
-	env.Workers, env.Help, env.Spill = 1, nil, nil // parallel probing and spilling read the probe side ahead
+	env.Sequential, env.Spill = true, nil // parallel probing and spilling read the probe side ahead
 	env.Memory = o.env.Memory.Query(o.env.Memory.Limit() / residentMemoryDivisor)
 	return executor.Build(e, func(e *tipb.Executor) (executor.Operator, error) { return sub.leaves[e].open() }, &env)
 }

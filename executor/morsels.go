@@ -1,0 +1,174 @@
+package executor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
+)
+
+// Morsels is a parallel pipeline: a source of morsels, and the streaming operators that each worker applies to them.
+//
+// An operator returns it from Next in place of an error, but only to a consumer that has called AcceptMorsels. It stands for the
+// operator's next rows. The consumer either adds a stage and returns it in turn, or runs it to its end with a workerTeam. Then it
+// calls Next again, which returns any further rows, or the error that has ended the source.
+type Morsels struct {
+	fields []*tipb.FieldType // of the source
+	// next returns the next morsel in the order of rows, or io.EOF. Only the statement's goroutine calls it, so it may block.
+	next   func(context.Context) (morsel, error)
+	stages []Stage
+	// width, if not 0, bounds the morsels that are in progress.
+	width int
+	// ended are called by the statement's goroutine once no worker runs, also after an error.
+	ended []func()
+}
+
+// morsel is a part of a source's rows.
+type morsel struct {
+	// open runs on a worker. The operator must not block, and its batches must be lasting.
+	open func(w *Worker) (Operator, error)
+	// bytes is the memory that the morsel holds until it is done, unless its source accounts for that.
+	bytes int64
+}
+
+// Stage builds a worker's copy of a streaming operator. The copy must pass on an error of its input, and continue at the next call.
+// It must not hold back rows, and is never closed. No two calls of a pipeline's stages overlap.
+type Stage func(w *Worker, in Operator) (Operator, error)
+
+// Error implements error. Users see it only if an operator fails to handle what it has accepted.
+func (*Morsels) Error() string { return "executor: a parallel pipeline was not run" }
+
+// Then appends a stage.
+func (m *Morsels) Then(s Stage) *Morsels {
+	m.stages = append(m.stages, s)
+	return m
+}
+
+// AsMorsels returns the pipeline that Next has returned as err, or nil.
+func AsMorsels(err error) *Morsels {
+	m, _ := err.(*Morsels) //nolint:errorlint // it is never wrapped, and this runs for every statement
+	return m
+}
+
+// WithStage returns err, which has one more stage if it is a pipeline.
+func WithStage(err error, s Stage) error {
+	if m := AsMorsels(err); m != nil {
+		m.Then(s)
+	}
+	return err
+}
+
+// AcceptMorsels declares that the consumer of op handles Morsels. Call it before the first batch.
+func AcceptMorsels(op Operator) {
+	if p, ok := op.(interface{ AcceptMorsels() }); ok {
+		p.AcceptMorsels()
+	}
+}
+
+// anyVolatile reports whether some expression must be evaluated by one goroutine, in the order of rows.
+func anyVolatile(lists ...[]*tipb.Expr) bool {
+	return slices.ContainsFunc(lists, func(list []*tipb.Expr) bool { return slices.ContainsFunc(list, expr.IsVolatile) })
+}
+
+// parallelMinRows is the number of rows that an operator processes serially before it starts workers.
+const parallelMinRows = 32 << 10
+
+// parallelThreshold returns parallelMinRows, or its lowered value.
+func parallelThreshold(x *expr.Context) int {
+	return expr.Threshold(x, parallelMinRows, loweredBatchRows)
+}
+
+// batchSource makes morsels of the batches of any operator, which stays on the statement's goroutine. The zero value is ready.
+type batchSource struct{ err error } // that has ended the last pipeline
+
+// next is in.Next, for the owner of the source.
+func (s *batchSource) next(ctx context.Context, in Operator) (Batch, error) {
+	if err := s.takeError(); err != nil {
+		return Batch{}, err
+	}
+	return in.Next(ctx)
+}
+
+func (s *batchSource) takeError() (err error) {
+	err, s.err = s.err, nil
+	return err
+}
+
+// morsels returns the remaining batches of in, up to its first error, which next then returns. in must not return encoded columns
+// unless its batches are lasting.
+func (s *batchSource) morsels(in Operator) *Morsels {
+	fields := in.Fields()
+	return &Morsels{fields: fields, next: func(ctx context.Context) (m morsel, err error) {
+		var b Batch
+		if b, s.err = s.next(ctx, in); s.err != nil {
+			return m, io.EOF
+		}
+		b = retain(b, in)
+		return morsel{bytes: column.Size(b), open: func(*Worker) (Operator, error) { return NewValues(fields, b), nil }}, nil
+	}}
+}
+
+// Lasting is implemented by operators whose columns can stay valid after the next call of Next. The batches of other operators must
+// be copied before they are passed to another goroutine.
+type Lasting interface{ Lasting() bool }
+
+func hasStableBatches(op Operator) bool {
+	l, ok := op.(Lasting)
+	return ok && l.Lasting()
+}
+
+// retain returns a batch with the rows of b, the last batch of op, that stays valid.
+func retain(b Batch, op Operator) Batch {
+	b.Cols = slices.Clone(b.Cols)
+	if hasStableBatches(op) {
+		b.Sel = slices.Clone(b.Sel)
+		return b
+	}
+	for i, c := range b.Cols {
+		if column.IsEncoded(c) {
+			b.Cols[i] = column.Plain(c, nil, b.Sel)
+		}
+	}
+	return column.Compact(b)
+}
+
+// parallelOutput is the part of an operator that returns a pipeline's rows: as Morsels if the consumer accepts them, and otherwise
+// as batches in the order of the morsels.
+type parallelOutput struct {
+	accepted bool
+	team     *workerTeam // nil unless it runs a pipeline
+}
+
+// start returns the error with which Next hands m over. If that is nil, next returns the rows.
+func (o *parallelOutput) start(ctx context.Context, m *Morsels, env *Env, id optimization.ID) error {
+	if id.Applied(); o.accepted {
+		return m
+	}
+	o.team = newWorkerTeam(ctx, m, env)
+	return nil
+}
+
+// next returns the next batch of the pipeline that is running, or io.EOF.
+func (o *parallelOutput) next(ctx context.Context) (Batch, error) {
+	if o.team == nil {
+		return Batch{}, io.EOF
+	}
+	b, err := o.team.next(ctx)
+	if errors.Is(err, io.EOF) {
+		err = cmp.Or(o.close(), io.EOF)
+	}
+	return b, err
+}
+
+func (o *parallelOutput) close() error {
+	t := o.team
+	o.team = nil
+	return t.close()
+}
