@@ -2,9 +2,10 @@ package executor
 
 import (
 	"context"
-	"maps"
+	"errors"
 	"slices"
-	"sort"
+
+	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
@@ -14,14 +15,18 @@ import (
 // nullAwareIndex finds the candidates of (a, b) [NOT] IN (subquery) by hash (optimization.NullAwareIndex). These equalities cannot
 // be join keys, because a row that is equal but for its NULLs makes the result unknown.
 //
-// The build rows are partitioned by which of their operands are NULL. A probe row searches each partition by the operands that are
-// NULL on neither side. The join evaluates its conditions on these candidates, until the result of the left row is decided.
+// The probe rows that have the same NULL operands share a table. It hashes each build row by the operands that are NULL on neither
+// side. The join evaluates its conditions on these candidates, until the result of the left row is decided.
+//
+// A table that does not fit in memory is made piece by piece for each probe batch. A batch then hashes each build row once, but
+// its candidates remain the same.
 //
 // Precondition: the join is an anti or mark join, keys have many build rows or there is no key, and no condition is volatile.
 type nullAwareIndex struct {
 	join       *hashJoin
 	equalities []*sideComparison
-	partitions []nullPartition // that without NULLs comes first
+	tables     map[operandSet]*operandTable // by the NULL operands of probe rows; each has all build rows
+	failed     bool                         // an operand of the build side cannot be evaluated
 	account    account
 }
 
@@ -30,19 +35,28 @@ type operandSet uint8
 
 const maxIndexedOperands = 8
 
-// nullPartition holds the build rows that have the same NULL operands. The upper half of a row's key is the number of its join key.
-type nullPartition struct {
-	nulls operandSet
-	rows  []keyedRow // by join key
-	// hashed holds sorted copies of rows, which are made on demand. The lower half of their keys is a hash of the operands that are
-	// not in the set.
-	hashed map[operandSet][]keyedRow
+// operandTable is a chained hash table of consecutive rows of joinTable.order.
+type operandTable struct {
+	first   int32 // entries[i] is the row order[first+i]
+	entries []operandEntry
+	heads   []int32      // the first entry of each chain, or noEntry
+	ignored []operandSet // the sets of operands that the hashes of the entries omit, ascending
 }
 
-// keyedRowBytes is the size of a keyedRow.
-const keyedRowBytes = 16
+type operandEntry struct {
+	hash uint32
+	next int32
+}
 
-// newNullAwareIndex returns nil if the precondition does not hold, memory is short, or an operand fails to evaluate.
+const (
+	noEntry = -1
+	// operandRowBytes is the size of an entry and half of a head.
+	operandRowBytes = 10
+)
+
+var errOperandFails = errors.New("executor: an operand of IN cannot be evaluated")
+
+// newNullAwareIndex returns nil if the precondition does not hold.
 func newNullAwareIndex(j *hashJoin) *nullAwareIndex {
 	d, build := j.desc, j.build
 	if j.cond == nil || len(j.cond.fromIn) == 0 || j.nullAware || j.member || !j.env.Expr.Enabled(optimization.NullAwareIndex) ||
@@ -51,29 +65,12 @@ func newNullAwareIndex(j *hashJoin) *nullAwareIndex {
 		return nil
 	}
 	list := j.sides().comparisons(d.OtherEqConditionsFromIn, true)
-	list = list[:min(len(list), maxIndexedOperands)]
-	x := &nullAwareIndex{join: j, equalities: list, account: newAccount(j.env)}
-	fails := func(c *sideComparison) bool { return !c.build.eval(Batch{Cols: build.cols, Rows: build.size}) }
-	if len(list) == 0 || slices.ContainsFunc(list, fails) || !x.reserve(build.size*(keyedRowBytes+8*len(list))) {
+	if len(list) == 0 {
 		return nil
 	}
-	byNulls := map[operandSet][]keyedRow{}
-	for g := range int32(len(build.starts) - 1) {
-		for _, row := range build.matches(g) {
-			nulls := x.nullsOf(buildOperand, row)
-			byNulls[nulls] = append(byNulls[nulls], keyedRow{uint64(g) << 32, row})
-		}
-	}
-	for _, nulls := range slices.Sorted(maps.Keys(byNulls)) {
-		x.partitions = append(x.partitions, nullPartition{nulls, byNulls[nulls], map[operandSet][]keyedRow{}})
-	}
 	optimization.NullAwareIndex.Applied()
-	return x
-}
-
-// reserve charges more bytes to the query, and reports whether they are available.
-func (x *nullAwareIndex) reserve(bytes int) bool {
-	return x.account.set(x.account.held+int64(bytes)) == nil
+	list = list[:min(len(list), maxIndexedOperands)]
+	return &nullAwareIndex{join: j, equalities: list, tables: map[operandSet]*operandTable{}, account: newAccount(j.env)}
 }
 
 func (x *nullAwareIndex) close() {
@@ -88,93 +85,114 @@ type operandOf func(*sideComparison) *normalizedKeys
 func buildOperand(c *sideComparison) *normalizedKeys { return &c.build }
 func probeOperand(c *sideComparison) *normalizedKeys { return &c.probe }
 
-func (x *nullAwareIndex) nullsOf(side operandOf, row int32) (nulls operandSet) {
+// eval computes the operands of one side for a batch, and reports whether it succeeded.
+func (x *nullAwareIndex) eval(side operandOf, b Batch) bool {
+	return !slices.ContainsFunc(x.equalities, func(c *sideComparison) bool { return !side(c).eval(b) })
+}
+
+func (x *nullAwareIndex) nullsOf(side operandOf, row int) (nulls operandSet) {
 	for i, c := range x.equalities {
-		if !column.IsValid(side(c).valid, int(row)) {
+		if !column.IsValid(side(c).valid, row) {
 			nulls |= 1 << i
 		}
 	}
 	return nulls
 }
 
-// hashOf returns a hash of 32 bits of the operands of a row that are not ignored.
-func (x *nullAwareIndex) hashOf(side operandOf, row int32, ignored operandSet) (hash uint64) {
+// hashOf hashes the key number of a row and its operands that are not ignored. The lowest bit is set if any are ignored.
+func (x *nullAwareIndex) hashOf(side operandOf, row int, group int32, ignored operandSet) uint32 {
+	const multiplier = 0x9e3779b97f4a7c15
+	hash := (uint64(group)<<maxIndexedOperands | uint64(ignored)) * multiplier
 	for i, c := range x.equalities {
 		if ignored&(1<<i) == 0 {
 			hash ^= side(c).keys[row]
-			hash = (hash ^ hash>>32) * 0x9e3779b97f4a7c15
+			hash = (hash ^ hash>>32) * multiplier
 		}
 	}
-	return hash >> 32
+	return uint32(hash>>32)&^1 | uint32(min(ignored, 1))
 }
 
-// sortedRows returns the rows of p sorted by the operands that are not ignored, or nil if memory is short.
-func (x *nullAwareIndex) sortedRows(p *nullPartition, ignored operandSet, sorter *radixSorter) []keyedRow {
-	list := p.hashed[ignored]
-	if list == nil && x.reserve(len(p.rows)*keyedRowBytes) {
-		list = slices.Clone(p.rows)
-		for i := range list {
-			list[i].key |= x.hashOf(buildOperand, list[i].row, ignored)
-		}
-		sorter.sort(list)
-		p.hashed[ignored] = list
+func (t *operandTable) head(hash uint32) *int32 {
+	return &t.heads[uint64(hash)*uint64(len(t.heads))>>32]
+}
+
+// newTable returns a table for all build rows if memory allows it, and else for as many as it does. A table for one batch is
+// scratch memory, and is not charged if it does not fit.
+func (x *nullAwareIndex) newTable() *operandTable {
+	rows := len(x.join.build.order)
+	for x.account.set(x.account.held+int64(rows)*operandRowBytes) != nil && rows > batchRows(x.join.env.Expr) {
+		rows = (rows + 1) / 2
 	}
-	return list
+	return &operandTable{entries: make([]operandEntry, rows), heads: make([]int32, rows/2+1)}
 }
 
-// rowsWithKey returns the part of a sorted list that has the given key.
-func rowsWithKey(list []keyedRow, key uint64) []keyedRow {
-	list = list[sort.Search(len(list), func(i int) bool { return list[i].key >= key }):]
-	return list[:sort.Search(len(list), func(i int) bool { return list[i].key > key })]
-}
-
-// noRow ends the rows of a key, after some were removed.
-const noRow = -1
-
-// removeDecided removes the rows whose state has one of the given bits from list, the rows of one key. It returns the others.
-func removeDecided(list []keyedRow, states []rowState, decided rowState) []keyedRow {
-	kept := 0
-	for _, r := range list {
-		if r.row == noRow {
-			break
+// fill replaces the rows of t by those from position first on, for probe rows whose operands nulls are NULL.
+func (x *nullAwareIndex) fill(ctx context.Context, t *operandTable, first int, nulls operandSet) error {
+	build := x.join.build
+	order := build.order[first:min(first+cap(t.entries), len(build.order))]
+	t.first, t.entries, t.ignored = int32(first), t.entries[:0], t.ignored[:0]
+	for i := range t.heads {
+		t.heads[i] = noEntry
+	}
+	group, _ := slices.BinarySearch(build.starts[1:], t.first+1)
+	for rows := range slices.Chunk(order, column.BatchSize) {
+		if err := ctx.Err(); err != nil {
+			return err
 		}
-		if states[r.row]&decided == 0 {
-			list[kept] = r
-			kept++
+		if !x.eval(buildOperand, x.buildRows(rows)) {
+			return errOperandFails
+		}
+		for i := range rows {
+			at, ignored := int32(len(t.entries)), nulls|x.nullsOf(buildOperand, i)
+			for t.first+at >= build.starts[group+1] {
+				group++
+			}
+			if k, found := slices.BinarySearch(t.ignored, ignored); !found {
+				t.ignored = slices.Insert(t.ignored, k, ignored)
+			}
+			hash := x.hashOf(buildOperand, i, int32(group), ignored)
+			head := t.head(hash)
+			t.entries, *head = append(t.entries, operandEntry{hash, *head}), at
 		}
 	}
-	if kept < len(list) {
-		list[kept].row = noRow
-	}
-	return list[:kept]
+	return nil
 }
 
-// probe joins the current probe batch, and leaves no candidates for the join to walk. It leaves all of them if x is nil, an
-// operand fails to evaluate, or memory is short.
+// buildRows returns some build rows, with only the columns that the conditions read.
+func (x *nullAwareIndex) buildRows(rows []int32) Batch {
+	j := x.join
+	b := Batch{Cols: make([]arrow.Array, len(j.build.cols)), Rows: len(rows)}
+	for i, c := range j.build.cols {
+		if j.cond.needed.needs(x.equalities[0].build.first + i) {
+			b.Cols[i] = column.Gather(c, rows)
+		}
+	}
+	return b
+}
+
+// probe joins the current probe batch, and leaves no candidates for the join to walk. It leaves all of them if x is nil or an
+// operand fails to evaluate.
 func (x *nullAwareIndex) probe(ctx context.Context) error {
-	if x == nil || slices.ContainsFunc(x.equalities, func(c *sideComparison) bool { return !c.probe.eval(x.join.probe.batch) }) {
+	if x == nil || x.failed || !x.eval(probeOperand, x.join.probe.batch) {
 		return nil
 	}
-	side, sorter := x.join.probe, &radixSorter{stop: &interrupt{ctx: ctx}}
+	side := x.join.probe
 	side.pairs.reset()
-	for k := range x.partitions {
-		p := &x.partitions[k]
-		for i, g := range side.groups {
-			if g < 0 {
-				continue
-			}
-			row := int32(side.batch.Row(i))
-			ignored := p.nulls | x.nullsOf(probeOperand, row)
-			list := x.sortedRows(p, ignored, sorter)
-			if list == nil {
-				return ctx.Err()
-			}
-			list = rowsWithKey(list, uint64(g)<<32|x.hashOf(probeOperand, row, ignored))
-			if err := x.pair(ctx, row, list, ignored != 0); err != nil {
-				return err
-			}
+	var byNulls [1 << maxIndexedOperands][]int32 // positions in side.groups
+	for i, g := range side.groups {
+		if g >= 0 {
+			nulls := x.nullsOf(probeOperand, side.batch.Row(i))
+			byNulls[nulls] = append(byNulls[nulls], int32(i))
 		}
-		if err := x.flush(ctx); err != nil {
+	}
+	for nulls, rows := range byNulls[:1<<len(x.equalities)] {
+		if len(rows) == 0 {
+			continue
+		}
+		err := x.probeAlike(ctx, rows, operandSet(nulls))
+		if x.failed = errors.Is(err, errOperandFails); x.failed {
+			return nil
+		} else if err != nil {
 			return err
 		}
 	}
@@ -182,21 +200,66 @@ func (x *nullAwareIndex) probe(ctx context.Context) error {
 	return nil
 }
 
-// pair pairs a probe row with those of its candidates that can change a result. With hasNull, a pair is at best unknown.
-func (x *nullAwareIndex) pair(ctx context.Context, row int32, list []keyedRow, hasNull bool) error {
+// probeAlike joins the probe rows whose operands nulls are NULL.
+func (x *nullAwareIndex) probeAlike(ctx context.Context, rows []int32, nulls operandSet) error {
+	if t := x.tables[nulls]; t != nil {
+		return x.search(ctx, t, rows)
+	}
+	held, all := x.account.held, len(x.join.build.order)
+	t := x.newTable()
+	for first := 0; first < all; first += cap(t.entries) {
+		if err := x.fill(ctx, t, first, nulls); err != nil {
+			return err
+		}
+		if err := x.search(ctx, t, rows); err != nil {
+			return err
+		}
+	}
+	if x.account.held-held == int64(all)*operandRowBytes {
+		x.tables[nulls] = t
+		return nil
+	}
+	return x.account.set(held)
+}
+
+// search pairs probe rows with their candidates in t. Those without NULLs come first, because they can decide any row.
+func (x *nullAwareIndex) search(ctx context.Context, t *operandTable, rows []int32) error {
+	side := x.join.probe
+	for _, ignored := range t.ignored {
+		for _, i := range rows {
+			row, group := side.batch.Row(int(i)), side.groups[i]
+			if err := x.pair(ctx, t, int32(row), group, x.hashOf(probeOperand, row, group, ignored)); err != nil {
+				return err
+			}
+		}
+		if err := x.flush(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// pair pairs a probe row with those of its candidates that can change a result. If the hash ignores an operand, a pair is at best
+// unknown. Decided build rows are removed from t.
+func (x *nullAwareIndex) pair(ctx context.Context, t *operandTable, row, group int32, hash uint32) error {
 	j, pairs, decided := x.join, &x.join.probe.pairs, rowMatched
-	if hasNull || !j.kind.mark {
+	if hash&1 != 0 || !j.kind.mark {
 		decided |= rowUnknown
 	}
-	if j.buildLeft {
-		list = removeDecided(list, j.builtState, decided)
-	}
-	for n, candidate := range list {
-		if !j.buildLeft && j.probedState[row]&decided != 0 {
-			break
+	paired := 0
+	for link := t.head(hash); *link != noEntry && (j.buildLeft || j.probedState[row]&decided == 0); {
+		entry, at := &t.entries[*link], t.first+*link
+		if entry.hash != hash || at < j.build.starts[group] || at >= j.build.starts[group+1] {
+			link = &entry.next
+			continue
 		}
-		pairs.probe, pairs.build = append(pairs.probe, row), append(pairs.build, candidate.row)
-		if len(pairs.probe) == column.BatchSize || n == fewCandidates { // the first few usually decide
+		candidate := j.build.order[at]
+		if j.buildLeft && j.builtState[candidate]&decided != 0 {
+			*link = entry.next
+			continue
+		}
+		pairs.probe, pairs.build, link = append(pairs.probe, row), append(pairs.build, candidate), &entry.next
+		if paired++; len(pairs.probe) == column.BatchSize || paired == fewCandidates+1 { // the first few usually decide
 			if err := x.flush(ctx); err != nil {
 				return err
 			}

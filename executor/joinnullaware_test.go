@@ -66,3 +66,44 @@ func TestNullAwareIndexBoundsCandidates(t *testing.T) {
 		}
 	}
 }
+
+// Memory that has room for the build side, but not for its tables, changes neither the rows nor the bound on candidates.
+func TestNullAwareIndexWithLittleMemory(t *testing.T) {
+	const rows = 10_000
+	equalities := exprs(call(tipb.ScalarFuncSig_EQInt, col(0, bigint), col(5, bigint)),
+		call(tipb.ScalarFuncSig_EQReal, col(3, double), col(8, double)))
+	for _, values := range []int{2, 100_000} {
+		for _, tp := range nullAwareJoinTypes {
+			for build := range int64(2) {
+				d := joinOf(tp, nil, nil).Join
+				d.InnerIdx, d.OtherEqConditionsFromIn = build, equalities
+				if values == 2 {
+					d.LeftJoinKeys, d.RightJoinKeys = exprs(col(1, folded)), exprs(col(1, folded))
+				}
+				run := func(spare int64) (out []string) {
+					env, sizes := testEnv(), []int{500, 500}
+					env.Memory, sizes[build] = NewMemory(0), rows
+					side := func(i int) Operator { return NewValues(spillFields, randomTable(uint64(i), sizes[i], values)...) }
+					j, err := newHashJoin(d, []Operator{side(0), side(1)}, env)
+					require.NoError(t, err)
+					require.NoError(t, j.build.load(t.Context()))
+					limit := env.Memory.Peak() + spare
+					require.NoError(t, j.Close())
+					env.Memory = NewMemory(limit)
+					j, err = newHashJoin(d, []Operator{side(0), side(1)}, env)
+					require.NoError(t, err)
+					out, err = drain(t, j)
+					require.NoError(t, err)
+					require.NoError(t, j.Close())
+					require.Zero(t, env.Memory.Used())
+					require.Less(t, j.probed, 10*rows, "%d values, %s, build side %d, %d spare bytes", values, tp, build, spare)
+					return slices.Sorted(slices.Values(out))
+				}
+				want := run(1 << 30)
+				for _, spare := range []int64{1, 6 * rows, 15 * rows} {
+					require.Equal(t, want, run(spare))
+				}
+			}
+		}
+	}
+}
