@@ -52,7 +52,9 @@ type files struct {
 }
 
 // NewDir uses fs, which is empty. path is what errors call it; limit bounds the bytes of all files together, 0 does not.
-func NewDir(fs FS, path string, limit int64) *Dir { return &Dir{files: &files{fs: fs, path: path, limit: limit}} }
+func NewDir(fs FS, path string, limit int64) *Dir {
+	return &Dir{files: &files{fs: fs, path: path, limit: limit}}
+}
 
 // Counting returns a view of d that adds the bytes written through it to written, and to no other counter. The view has the same
 // files and limits. It is nil if d is.

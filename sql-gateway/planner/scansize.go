@@ -113,7 +113,7 @@ func onlyRead(p physical.Node) (keys, rows *physical.Scan) {
 		if s, ok := p.(*physical.Scan); ok {
 			return s, s
 		}
-		if len(p.Inputs()) != 1 {
+		if _, guards := p.(*physical.FirstRows); !guards && len(p.Inputs()) != 1 {
 			return nil, nil
 		}
 		p = p.Inputs()[0]

@@ -22,6 +22,8 @@ const (
 	GroupSeekCost = 40.0
 	// RequestCost is one more request to a store.
 	RequestCost = 250.0
+	// BatchedRowCost is a row in a join, an aggregation or a top-N that reads full batches.
+	BatchedRowCost = 0.05
 	// entryCost is an index entry that has all that is wanted.
 	entryCost = 1.1
 	// MaxCoveringShare bounds the cost of a covering index range, as a fraction of that of scanning all rows. The range never has

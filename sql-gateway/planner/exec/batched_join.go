@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -25,7 +26,6 @@ type batchedJoinOp struct {
 	outer executor.Operator
 	join  executor.Operator // the join of the current part; nil between parts
 	next  executor.Batch    // the outer batch that is being split into parts
-	used  int               // the outer rows of the parts so far
 	at    int               // the first unused row of next
 	size  int               // the number of rows in the next part
 	held  int64             // the bytes of the current part, charged to the query
@@ -73,23 +73,23 @@ func (j *batchedJoinOp) Next(ctx context.Context) (executor.Batch, error) {
 
 // beginPart reads the next part and opens its join. It returns io.EOF if there are no more outer rows.
 func (j *batchedJoinOp) beginPart(ctx context.Context) error {
-	if j.p.MaxRows > 0 && j.used >= j.p.MaxRows {
-		return errTooManyRows
-	}
-	size := j.size
 	rows, err := j.readPart(ctx)
 	if err != nil {
 		return err
 	}
-	j.used += size // not at the end of the rows: a further call must return io.EOF again, because the fallback has been declined
+	for _, b := range rows {
+		if err := j.o.budget.spend(cost.BuildCost * float64(b.Rows)); err != nil {
+			return err
+		}
+	}
 	sub := *j.o
 	sub.setPart(j.p.Part, rows)
 	join, err := sub.open(j.p.Joined)
 	if err != nil {
 		return err
 	}
-	if j.join = join; len(j.p.By) > 0 {
-		j.join, err = sub.sorted(j.p, join, j.p.By, j.p.Cols)
+	if j.join = j.o.budget.meter(join, cost.BuildCost); len(j.p.By) > 0 {
+		j.join, err = sub.sorted(j.p, j.join, j.p.By, j.p.Cols)
 	}
 	return err
 }

@@ -317,7 +317,7 @@ func roles(q *Query) map[physical.Node]string {
 			}
 		case *physical.Recursive:
 			m[p.Seed], m[p.Step] = "(Seed Part)", "(Recursive Part)"
-		case *physical.FirstGroups:
+		case *physical.FirstRows:
 			m[p.Whole] = "(Fallback)"
 		case *physical.BatchedJoin:
 			m[p.Outer], m[p.Joined] = "(Build)", "(Probe)"

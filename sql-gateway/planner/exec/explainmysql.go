@@ -170,7 +170,7 @@ func (b *mysqlBlock) describe(p physical.Node) jsonObject {
 		if len(p.Keys) == 0 {
 			return b.describe(p.Child)
 		}
-		return b.wrap(name, p.Child, jsonMember{"using_temporary_table", p.MaxRows == 0}, jsonMember{"using_filesort", false})
+		return b.wrap(name, p.Child, jsonMember{"using_temporary_table", !p.Streams}, jsonMember{"using_filesort", false})
 	case *physical.Window:
 		var functions []string
 		for _, f := range p.Node.Funcs {
@@ -202,7 +202,7 @@ func skipRowOperators(p physical.Node) physical.Node {
 	for {
 		switch p.(type) {
 		case *physical.Select, *physical.Project, *physical.Limit, *physical.Lock, *physical.Single,
-			*physical.GrandTotal, *physical.Stepwise, *physical.FirstGroups:
+			*physical.GrandTotal, *physical.Stepwise, *physical.FirstRows:
 			p = p.Inputs()[0]
 		default:
 			return p
@@ -257,7 +257,7 @@ func (b *mysqlBlock) tables(p physical.Node, f filter) []jsonObject {
 	switch p := p.(type) {
 	case *physical.Select:
 		return b.tables(p.Child, f.with(rows, p.Conds...))
-	case *physical.Project, *physical.Limit, *physical.Lock, *physical.Single,
+	case *physical.Project, *physical.Limit, *physical.Lock, *physical.Single, *physical.FirstRows,
 		*physical.GrandTotal, *physical.Stepwise, *physical.Precompute, *physical.JSONTable, *physical.Series:
 		return b.tables(p.Inputs()[0], f)
 	case *physical.Join:
@@ -269,7 +269,10 @@ func (b *mysqlBlock) tables(p physical.Node, f filter) []jsonObject {
 	case *physical.Reader:
 		return b.pushed(p.Child, nil, f)
 	case *physical.Lookup:
-		return b.pushed(p.Index.Child, nil, f.with(rows, conditions(p.Table.Child)...))
+		if f = f.with(rows, conditions(p.Table.Child)...); p.Filter != nil {
+			f = f.with(rows, p.Filter.Conds...)
+		}
+		return b.pushed(p.Index.Child, nil, f)
 	case *physical.BatchedJoin:
 		return append(b.tables(p.Outer, f), b.tables(p.Joined, filter{})...)
 	case *physical.Part:

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
+	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/keyrange"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -80,6 +81,9 @@ func (o *opener) lookup(p *physical.Lookup, ranges []kvclient.KeyRange) (*lookup
 
 // entries reads the index, or one after another if rows are wanted that one of several leads to.
 func (o *opener) entries(p *physical.Lookup, ranges []kvclient.KeyRange) (executor.Operator, error) {
+	if p.Filter != nil {
+		return o.open(p.Filter)
+	}
 	if p.Merged == nil {
 		return o.read(p.Index, ranges)
 	}
@@ -160,6 +164,9 @@ func (l *lookupOp) Next(ctx context.Context) (executor.Batch, error) {
 
 // records reads rows by their keys.
 func (l *lookupOp) records(keys [][]byte) (executor.Operator, error) {
+	if err := l.o.budget.spend(cost.LookupCost * float64(len(keys))); err != nil {
+		return nil, err
+	}
 	rows, err := l.o.read(l.p.Table, access.RecordRanges(keys))
 	if err != nil || l.p.Order == nil {
 		return rows, err

@@ -62,6 +62,8 @@ type opener struct {
 	breadth  breadth
 	// warn is ReadRequest.Warn for the plans below an exchange.
 	warn func([]*tipb.Error)
+	// budget is that of the innermost physical.FirstRows that may give up the plan, or nil.
+	budget *budget
 	// noExchange runs stages in the gateway, after an exchange above them has failed.
 	noExchange bool
 	asRead     bool // rows leave the plan in the order in which that reader gives them
@@ -444,7 +446,7 @@ func (o *opener) ownTree(p physical.Node) (*tipb.Executor, error) {
 		if err != nil {
 			return nil, err
 		}
-		if a, ok := p.(*physical.Aggregate); ok && a.MaxRows > 0 {
+		if a, ok := p.(*physical.Aggregate); ok && a.Streams {
 			return o.orderedAggregation(a, child)
 		}
 		return o.describe(p, child)
@@ -718,8 +720,8 @@ func (o *opener) root(p physical.Node) (executor.Operator, error) {
 		return o.working[p.Of].workingTable(p), nil
 	case *physical.BatchedJoin:
 		return o.batchedJoin(p)
-	case *physical.FirstGroups:
-		return o.firstGroups(p)
+	case *physical.FirstRows:
+		return &firstRowsOp{gatherer: gatherer{o: o, fields: p.Types(), yields: true}, p: p}, nil
 	case *physical.Part:
 		if p.Of.Open != nil {
 			return p.Of.Open(o.ctx)

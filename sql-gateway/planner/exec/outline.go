@@ -36,7 +36,7 @@ func (o *outliner) visit(p physical.Node) (names []string) {
 		return o.addTable(p.Merged != nil, scans...)
 	case *physical.Exchange:
 		return o.visit(p.Reader)
-	case *physical.FirstGroups:
+	case *physical.FirstRows:
 		return o.visit(p.Ordered)
 	case *physical.BatchedJoin:
 		o.batch = o.visit(p.Outer)

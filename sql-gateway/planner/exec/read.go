@@ -65,13 +65,21 @@ func (o *opener) readPlan(p *physical.Reader, plan physical.Node, cols []*scalar
 	if _, aggregates := plan.(*physical.Aggregate); len(req.Ranges) == 0 && !aggregates {
 		return executor.NewValues(req.Fields), nil
 	}
-	if p.Apart {
-		return o.readApart(p, req)
+	perRow, err := o.budget.beginRead(p, plan, ranges)
+	var op executor.Operator
+	switch {
+	case err != nil:
+	case p.Apart:
+		op, err = o.readApart(p, req)
+	case p.ReadsHalves():
+		op, err = o.readHalves(p, req)
+	default:
+		op, err = o.rt.Read(o.ctx, req)
 	}
-	if p.ReadsHalves() {
-		return o.readHalves(p, req)
+	if err != nil {
+		return nil, err
 	}
-	return o.rt.Read(o.ctx, req)
+	return o.budget.meter(op, perRow), nil
 }
 
 // request describes what readPlan asks for.

@@ -33,7 +33,9 @@ func (s *sharedRows) load(ctx context.Context, o *opener, q *physical.SharedPlan
 	}
 	s.release(o)
 	s.loaded, s.outer = false, outer
-	op, err := o.open(q.Plan)
+	sub := *o
+	sub.budget = nil // a fallback needs the rows too
+	op, err := sub.open(q.Plan)
 	if err != nil {
 		return nil, err
 	}

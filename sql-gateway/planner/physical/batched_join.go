@@ -21,8 +21,6 @@ type BatchedJoin struct {
 	Joined Node // joins one batch with the other tables
 	Part   *logical.Part
 	By     []logical.OrderItem // empty for any order
-	// MaxRows, unless 0, bounds the outer rows; see FirstGroups.
-	MaxRows int
 }
 
 // Part is the leaf of BatchedJoin.Joined that returns the current batch of outer rows. In the derived table of an index join,
@@ -120,7 +118,7 @@ func (pl *Planner) joinInBatches(
 		cols = joined.Basics().Cols
 	}
 	base := pl.newBase("BatchedJoin", cols, count)
-	return &BatchedJoin{base, pl.Arrange(outer, part.Out), pl.Arrange(joined, cols), part, by, 0}, nil
+	return &BatchedJoin{base, pl.Arrange(outer, part.Out), pl.Arrange(joined, cols), part, by}, nil
 }
 
 // batchedJoinMargin is the safety factor on the number of outer rows that must be joined before enough have matched.

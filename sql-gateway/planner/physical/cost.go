@@ -7,9 +7,23 @@ import (
 
 // Cost returns the estimated cost of p and its inputs, in the units of package cost.
 func Cost(p Node) float64 {
+	return rates{send: cost.SendCost, build: cost.BuildCost, probe: cost.ProbeCost}.of(p)
+}
+
+// Work is Cost for comparing a plan that is run for all its rows with one that stops early. The former processes full batches on
+// all cores, so a row costs it far less than one that is looked up.
+func Work(p Node) float64 {
+	return rates{send: 2 * cost.BatchedRowCost, build: cost.BatchedRowCost, probe: cost.BatchedRowCost, part: cost.BuildCost}.of(p)
+}
+
+// rates are the costs of a row that a reader returns, that an operator keeps, that probes a hash table, and that enters or leaves a
+// part of a BatchedJoin.
+type rates struct{ send, build, probe, part float64 }
+
+func (r rates) of(p Node) float64 {
 	sum := 0.0
 	for _, below := range p.Inputs() {
-		sum += Cost(below)
+		sum += r.of(below)
 	}
 	rows := p.Basics().Rows
 	switch p := p.(type) {
@@ -19,21 +33,23 @@ func Cost(p Node) float64 {
 		}
 		return rows * cost.LookupCost // the table side of an index lookup
 	case *Reader:
-		return sum + cost.SendCost*rows
-	case *FirstGroups:
-		return Cost(p.Ordered)
+		return sum + r.send*rows
+	case *FirstRows:
+		return r.of(p.Ordered)
+	case *BatchedJoin:
+		return sum + r.part*(p.Part.Rows+p.Joined.Basics().Rows)
 	case *Exchange:
-		return Cost(p.Reader)
+		return r.of(p.Reader)
 	case *Join:
 		build, probe := p.Right, p.Left
 		if p.BuildLeft {
 			build, probe = probe, build
 		}
-		return sum + cost.BuildCost*build.Basics().Rows + cost.ProbeCost*probe.Basics().Rows
+		return sum + r.build*build.Basics().Rows + r.probe*probe.Basics().Rows
 	case *Apply:
-		return Cost(p.Left) + p.Left.Basics().Rows*Cost(p.Right)
+		return r.of(p.Left) + p.Left.Basics().Rows*r.of(p.Right)
 	case *Aggregate, *Sort, *Window:
-		return sum + cost.BuildCost*p.Inputs()[0].Basics().Rows
+		return sum + r.build*p.Inputs()[0].Basics().Rows
 	}
 	return sum
 }

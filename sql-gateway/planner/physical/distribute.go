@@ -345,7 +345,7 @@ func plainInputs(p Node) (slots []*Node) {
 		return []*Node{&p.Child}
 	case *Lock:
 		return []*Node{&p.Child}
-	case *FirstGroups:
+	case *FirstRows:
 		return []*Node{&p.Whole}
 	case *Apply:
 		return []*Node{&p.Left}

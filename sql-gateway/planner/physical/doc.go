@@ -89,4 +89,6 @@
 //
 //	Limit[10](Reader(t))    =>  Limit[10](Reader(Limit[10](t)))
 //	TopN[x, 10](Reader(t))  =>  TopN[x, 10](Reader(TopN[x, 10](t)))
+//
+// A plan that is cheap only if its limit ends it early runs with a budget; see [FirstRows].
 package physical

@@ -312,7 +312,10 @@ func (p *Reader) Explain(Bindings) Explain {
 	return p.line(info)
 }
 
-func (p *Lookup) Explain(Bindings) Explain {
+func (p *Lookup) Explain(v Bindings) Explain {
+	if p.Filter != nil {
+		return p.line("index filter:" + v.list(p.Filter.Conds))
+	}
 	if p.Merged != nil {
 		return p.line("type: union")
 	}

@@ -93,9 +93,7 @@ func (pl *Planner) firstRowsOfJoin(n logical.Node, count uint64, whole Node) (No
 			return nil, err
 		}
 	}
-	join := batchedJoinIn(first)
-	join.MaxRows = int(math.Min(join.Part.Rows*math.Max(minRowsMargin, maxWastedShare*Cost(whole)/Cost(first)), math.MaxInt32))
-	return pl.withFallback("FirstRows", first, pl.pushLimit(whole, count), count, join.MaxRows), nil
+	return pl.withFallback("FirstRows", first, pl.pushLimit(whole, count), count), nil
 }
 
 // selectsUnmatched reports whether n may keep only rows that have no match. No statistics estimate these, and often there are none.
@@ -120,14 +118,6 @@ func unpinned(s *logical.Scan) logical.Node {
 	free := *s
 	free.Hints = *s.Hints.Unpinned
 	return &free
-}
-
-// batchedJoinIn returns the join below the projections and filters of a result of firstJoinedRows.
-func batchedJoinIn(p Node) *BatchedJoin {
-	if join, ok := p.(*BatchedJoin); ok {
-		return join
-	}
-	return batchedJoinIn(p.Inputs()[0])
 }
 
 // hintsHash reports whether a hint asks for a hash join in n.

@@ -78,8 +78,8 @@ type (
 		Keys  []*scalar.Expr
 		Aggs  []*AggFunc
 		Mode  tipb.AggFunctionMode
-		// MaxRows is not 0 if the input has the rows of each group together. It bounds the rows that are read; see FirstGroups.
-		MaxRows int
+		// Streams is set if the input has the rows of each group together.
+		Streams bool
 	}
 	Sort struct {
 		Base
@@ -168,6 +168,8 @@ type (
 		Order []logical.OrderItem
 		// Limit, if not nil, is applied to the entries before their rows are looked up. It has no child.
 		Limit *Limit
+		// Filter, if not nil, is applied to the entries in the gateway. Its child is Index.
+		Filter *Select
 	}
 	Union struct {
 		Base
@@ -578,31 +580,38 @@ func (pl *Planner) sorted(n *logical.Sort, count uint64, topN bool) (Node, error
 		if !topN {
 			return child, nil
 		}
+		if p, err := pl.guardOrderedScan(n, child, count); p != nil || err != nil {
+			return p, err
+		}
 		child = pl.pushLimit(child, count)
 		rows := math.Min(child.Basics().Rows, float64(count))
 		return &Limit{pl.newBase("Limit", child.Basics().Cols, rows), child, 0, count, logical.FoundNone}, nil
 	}
-	if topN && n.Keys == 0 {
-		first, err := pl.batchedJoin(n, count, child)
-		if err != nil {
-			return nil, err
-		}
-		if first != nil {
-			return &Limit{pl.newBase("Limit", first.Basics().Cols, first.Basics().Rows), first, 0, count, logical.FoundNone}, nil
-		}
+	if !topN {
+		return &Sort{Base: pl.newBase("Sort", child.Basics().Cols, child.Basics().Rows), Child: child, By: n.By, Keys: n.Keys}, nil
 	}
-	name, rows := "Sort", child.Basics().Rows
-	if topN {
-		name, rows = "TopN", pl.estimateTopN(n, count, rows)
-		if !pl.limitEachPartition(child, n, count) {
-			pl.pushTopN(child, n, count, rows)
-		}
+	if n.Keys > 0 {
+		return pl.topN(n, child, count), nil
 	}
-	p := &Sort{Base: pl.newBase(name, child.Basics().Cols, rows), Child: child, By: n.By, TopN: topN, Count: count, Keys: n.Keys}
-	if topN && n.Keys == 0 {
-		return pl.firstGroups(n.Child, n.By, count, p)
+	switch first, err := pl.batchedJoin(n, count, child); {
+	case err != nil:
+		return nil, err
+	case first == nil:
+		return pl.firstGroups(n.Child, n.By, count, pl.topN(n, child, count))
+	case pl.mayFallBack(n, count):
+		return pl.withFallback("FirstRows", first, pl.topN(n, child, count), count), nil
+	default:
+		return &Limit{pl.newBase("Limit", first.Basics().Cols, first.Basics().Rows), first, 0, count, logical.FoundNone}, nil
 	}
-	return p, nil
+}
+
+// topN sorts child, the plan of the input of n, and keeps the first count rows.
+func (pl *Planner) topN(n *logical.Sort, child Node, count uint64) Node {
+	rows := pl.estimateTopN(n, count, child.Basics().Rows)
+	if !pl.limitEachPartition(child, n, count) {
+		pl.pushTopN(child, n, count, rows)
+	}
+	return &Sort{Base: pl.newBase("TopN", child.Basics().Cols, rows), Child: child, By: n.By, TopN: true, Count: count, Keys: n.Keys}
 }
 
 const maxPushedTopN = 1 << 16

@@ -1,7 +1,6 @@
 package physical
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
@@ -11,30 +10,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-)
-
-// FirstGroups returns the rows of Ordered, which computes groups one after another up to a limit. If that needs far more rows than
-// estimated, because the first groups are large or HAVING rejects them, it returns those of Whole instead. With the name
-// FirstRows, it does the same for a batched join.
-type FirstGroups struct {
-	Base
-	Ordered, Whole Node
-	maxRows        int // the bound in Ordered
-}
-
-// Inputs implements Node.
-func (p *FirstGroups) Inputs() []Node { return []Node{p.Ordered, p.Whole} }
-
-// Explain shows when the second plan runs.
-func (p *FirstGroups) Explain(Bindings) Explain {
-	return p.line(fmt.Sprintf("fall back after %d rows", p.maxRows))
-}
-
-// An ordered aggregation is abandoned once it has read minRowsMargin times the estimated rows, and has also spent maxWastedShare of
-// the cost of computing all groups.
-const (
-	minRowsMargin  = 4
-	maxWastedShare = 0.1
 )
 
 // firstGroups plans the first count rows of n in the order by, which may be empty (rule ordered_aggregation). whole is the plan
@@ -51,29 +26,15 @@ func (pl *Planner) firstGroups(n logical.Node, by []logical.OrderItem, count uin
 	if count > maxPushedTopN || !isGrouped(n) || !pl.Enabled(optimization.OrderedAggregation) || logical.IsVolatile(n) {
 		return whole, nil
 	}
-	var groups *Aggregate
 	budget := pl.budgetFor(whole)
-	p, err := pl.throughRows(n, by, float64(count), func(n logical.Node, by []logical.OrderItem, count float64) (_ Node, err error) {
-		if groups, err = pl.groupsInOrder(n.(*logical.Aggregate), by, count, budget); groups == nil {
-			return nil, err
-		}
-		return groups, nil
+	p, err := pl.throughRows(n, by, float64(count), func(n logical.Node, by []logical.OrderItem, count float64) (Node, error) {
+		return pl.groupsInOrder(n.(*logical.Aggregate), by, count, budget)
 	})
 	if p == nil || 2*Cost(p)+cost.RequestCost >= budget {
 		return whole, err
 	}
 	optimization.OrderedAggregation.Applied()
-	margin := math.Max(minRowsMargin, maxWastedShare*Cost(whole)/Cost(p))
-	groups.MaxRows = int(math.Min(float64(groups.MaxRows)*margin, math.MaxInt32))
-	return pl.withFallback("FirstGroups", p, whole, count, groups.MaxRows), nil
-}
-
-// withFallback returns count rows of p, or the rows of whole if p exceeds its bound of maxRows.
-func (pl *Planner) withFallback(name string, p, whole Node, count uint64, maxRows int) Node {
-	have, rows := scalar.SetOf(p.Basics().Cols), math.Min(whole.Basics().Rows, float64(count))
-	cols := slices.DeleteFunc(slices.Clone(whole.Basics().Cols), func(c *scalar.Column) bool { return !have[c] })
-	first := &Limit{Base: pl.newBase("Limit", cols, rows), Child: pl.Arrange(p, cols), Count: count}
-	return &FirstGroups{pl.newBase(name, cols, rows), first, pl.Arrange(whole, cols), maxRows}
+	return pl.withFallback("FirstGroups", p, whole, count), nil
 }
 
 // isGrouped reports whether n is an aggregation with keys, possibly below filters and projections.
@@ -88,8 +49,8 @@ func isGrouped(n logical.Node) bool {
 }
 
 // groupsInOrder returns the cheapest aggregation that has the groups of n in the order by, and reads only the rows of the groups
-// that are asked for. count of them are expected to be, and MaxRows is the estimate of their rows. It returns nil if there is none.
-func (pl *Planner) groupsInOrder(n *logical.Aggregate, by []logical.OrderItem, count, budget float64) (*Aggregate, error) {
+// that are asked for. count of them are expected to be. It returns nil if there is none.
+func (pl *Planner) groupsInOrder(n *logical.Aggregate, by []logical.OrderItem, count, budget float64) (Node, error) {
 	exprs, cols := slices.Clone(n.Keys), slices.Clone(n.KeyCols)
 	for _, f := range n.Aggs {
 		if f.Tp == tipb.ExprType_First {
@@ -124,6 +85,6 @@ func (pl *Planner) groupsInOrder(n *logical.Aggregate, by []logical.OrderItem, c
 		return nil, err
 	}
 	a := pl.wholeAgg(n, child, math.Min(count, groups)).(*Aggregate)
-	a.name, a.MaxRows = "StreamAgg", int(math.Min(math.Ceil(need), math.MaxInt32))
+	a.name, a.Streams = "StreamAgg", true
 	return a, nil
 }

@@ -57,6 +57,10 @@ func sidePlans(p Node) []Node {
 	switch p := p.(type) {
 	case *Exchange:
 		return []Node{p.Reader}
+	case *Lookup:
+		if p.Filter != nil {
+			return []Node{p.Filter}
+		}
 	case *Join:
 		if p.Lookup != nil && p.Lookup.Whole != nil {
 			return []Node{p.Lookup.Whole}
@@ -86,7 +90,7 @@ func checkColumns(p Node) error {
 		return sameColumns(cols, p.Reader.Cols)
 	case *BatchedJoin:
 		return errors.Join(sameColumns(cols, p.Joined.Basics().Cols), sameColumns(p.Part.Out, p.Outer.Basics().Cols))
-	case *FirstGroups:
+	case *FirstRows:
 		return errors.Join(sameColumns(cols, p.Ordered.Basics().Cols), sameColumns(cols, p.Whole.Basics().Cols))
 	case *Join:
 		return checkJoin(p)
