@@ -284,7 +284,6 @@ func (a *aggregation) split(ctx context.Context, depth int) (err error) {
 		if a.parts, err = newPartitions(&a.account, a.plan.stateTypes, a.plan.keys(), depth); err != nil {
 			return err
 		}
-		a.parts.overlaps = a.overlaps(a.plan.env.Expr, a.plan.env.pipelineWidth(optimization.ParallelAggregation))
 	}
 	t := a.table
 	for from := 0; from < t.count; from += column.BatchSize {

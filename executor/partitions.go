@@ -28,16 +28,11 @@ type partitions struct {
 	hashes []uint64
 	rows   [fanOut][]int32
 	files  [fanOut]partition
-	// overlaps has full stages written in the background.
-	overlaps bool
 }
 
 type partition struct {
 	*spill.Writer
 	stage []*column.Builder
-	// spare is the previous stage, which belongs to writing.
-	spare   []*column.Builder
-	writing background
 }
 
 // bytes is the memory of the stage, filled the part of it that is in use.
@@ -81,9 +76,6 @@ func (p *partitions) bytes() int64 {
 	for i := range p.files {
 		n += p.files[i].bytes()
 	}
-	if p.overlaps {
-		n *= 2
-	}
 	return n
 }
 
@@ -123,24 +115,8 @@ func (p *partitions) put(i int, cols []arrow.Array, rows []int32) error {
 
 func (p *partitions) flush(i int) error {
 	f := &p.files[i]
-	if !p.overlaps {
-		return f.write(f.stage)
-	}
-	if err := f.writing.wait(); err != nil {
-		return err
-	}
-	for _, b := range f.stage[len(f.spare):] {
-		f.spare = append(f.spare, column.NewBuilder(b.Type, 0))
-	}
-	f.stage, f.spare = f.spare, f.stage
-	f.writing.start(func() error { return f.write(f.spare) })
-	return nil
-}
-
-// write appends the rows of a stage to the file, and empties the stage.
-func (p *partition) write(stage []*column.Builder) error {
-	err := p.Write(Batch{Cols: arrays(stage), Rows: stage[0].Len()})
-	for _, b := range stage {
+	err := f.Write(Batch{Cols: arrays(f.stage), Rows: f.stage[0].Len()})
+	for _, b := range f.stage {
 		b.Reset()
 	}
 	return err
@@ -164,9 +140,6 @@ func (p *partitions) finishAll() ([]*spill.Run, error) {
 	for i := range p.files {
 		err := p.flush(i)
 		if err == nil {
-			err = p.files[i].writing.wait()
-		}
-		if err == nil {
 			runs[i], err = p.files[i].Finish()
 		}
 		if err != nil {
@@ -183,7 +156,6 @@ func (p *partitions) abort() error {
 	}
 	var errs []error
 	for i := range p.files {
-		_ = p.files[i].writing.wait() // concerns rows that are not needed
 		errs = append(errs, p.files[i].Abort())
 	}
 	return errors.Join(errs...)
