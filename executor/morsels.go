@@ -26,6 +26,8 @@ type Morsels struct {
 	stages []Stage
 	// width, if not 0, bounds the morsels that are in progress.
 	width int
+	// kept says that the consumer holds the results in memory anyway, so that morsels may buffer many more of them.
+	kept bool
 	// ended are called by the statement's goroutine once no worker runs, also after an error.
 	ended []func()
 }

@@ -194,7 +194,11 @@ func (t *workerTeam) isReady(task *morselTask) bool {
 }
 
 func (t *workerTeam) mustSuspend(task *morselTask) bool {
-	return t.interrupted || len(task.out) >= morselOutputs || t.short && len(task.out) > 0
+	outputs := morselOutputs
+	if t.morsels.kept {
+		outputs *= morselOutputs
+	}
+	return t.interrupted || len(task.out) >= outputs || t.short && len(task.out) > 0
 }
 
 // step runs the oldest morsel that is ready, for a few batches. It reports whether there was one.
