@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -63,6 +64,18 @@ func TestBenchQueries(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, r.Queries[0].Results[1].TimedOut)
 		require.NotEmpty(t, r.Engines[1].Version, "DuckDB answers again")
+	})
+	t.Run("a warning of DuckDB", func(t *testing.T) {
+		// Release 1.5 warns of the arrow.
+		const query = "SELECT list_transform([1], x -> x + 1)[1]"
+		o := besideDuckDB(t, p, "root", &sets.Set{
+			Database: "own", Queries: []tpch.Query{{Name: "q", Text: "SELECT 2"}}, ForDuckDB: map[string]string{"q": query},
+		})
+		r, err := runner.Run(t.Context(), o)
+		require.NoError(t, err)
+		if strings.HasPrefix(r.Engines[1].Version, "v1.") { // later ones refuse it
+			require.NoError(t, r.Err())
+		}
 	})
 	t.Run("generated sets", func(t *testing.T) {
 		for _, g := range sets.Generated {

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,6 +27,7 @@ import (
 type duckDB struct {
 	program, dir, schema string
 	limit                time.Duration
+	threads              int // 0: the default
 
 	cmd      *exec.Cmd // nil unless it runs
 	in       io.Writer
@@ -58,9 +60,17 @@ func (d *duckDB) start(ctx context.Context) error {
 		return errors.Join(err, d.messages.Close())
 	}
 	d.cmd, d.out, d.marker = cmd, bufio.NewReader(out), rand.Text()+"\n"
-	return d.execAll(ctx, "SET autoinstall_known_extensions = false", "SET enable_progress_bar = false",
+	// The program prints the warnings of its log among the rows. Old releases have no log.
+	if err := d.execAll(ctx, "SET enable_logging = false"); err != nil && !errors.As(err, new(queryError)) {
+		return err
+	}
+	setup := []string{"SET autoinstall_known_extensions = false", "SET enable_progress_bar = false",
 		"SET default_null_order = 'nulls_first_on_asc_last_on_desc'",
-		"CREATE SCHEMA IF NOT EXISTS "+identifier(d.schema), "USE "+identifier(d.schema))
+		"CREATE SCHEMA IF NOT EXISTS " + identifier(d.schema), "USE " + identifier(d.schema)}
+	if d.threads > 0 {
+		setup = append(setup, fmt.Sprint("SET threads = ", d.threads))
+	}
+	return d.execAll(ctx, setup...)
 }
 
 // stop kills the process. Its data is temporary, and every load ends with a checkpoint.
@@ -107,7 +117,7 @@ func (d *duckDB) output(ctx context.Context, statement string) (string, error) {
 		output.WriteString(line)
 	}
 	messages, readErr := io.ReadAll(d.messages)
-	message, _, _ := strings.Cut(strings.TrimSpace(string(messages)), "\n\n") // the rest refers to our statement
+	message := errorIn(string(messages))
 	switch err = errors.Join(err, readErr); {
 	case !keep():
 		d.stop()
@@ -119,6 +129,22 @@ func (d *duckDB) output(ctx context.Context, statement string) (string, error) {
 		return "", queryError{errors.New(message)}
 	}
 	return output.String(), nil
+}
+
+var (
+	colours = regexp.MustCompile("\x1b\\[[0-9;]*m")
+	// warnings matches up to an empty line, or to a line such as "Binder Error: ...".
+	warnings = regexp.MustCompile(`(?ims)\A\s*warning\b.*?(\n\n|^[a-z ]*error: |\z)`)
+)
+
+// errorIn returns the error among the messages about a statement, or "" if there are only warnings.
+func errorIn(messages string) string {
+	messages = colours.ReplaceAllString(messages, "")
+	for warnings.MatchString(messages) {
+		messages = warnings.ReplaceAllString(messages, "$1")
+	}
+	message, _, _ := strings.Cut(strings.TrimSpace(messages), "\n\n") // the rest refers to our statement
+	return message
 }
 
 // wrapQuery passes text to the table function query, which accepts a single SELECT. The program thus never reads any of it as a

@@ -31,6 +31,8 @@ type Options struct {
 	Dir    string        // an empty directory for rows and for DuckDB's database, if Load needs either
 	Runs   int           // of each query; at least 1
 	Limit  time.Duration // of one run; 0: none
+	// DuckDBThreads is DuckDB's setting threads; 0: one for each core.
+	DuckDBThreads int
 	// Progress gets a line for each step and query, and more while one takes long.
 	Progress io.Writer
 	// Around, if not nil, wraps each timed run. The server is engine 0, and DuckDB is engine 1.
@@ -92,7 +94,7 @@ func New(ctx context.Context, o Options) (*Runner, error) {
 		r.Report.Queries = append(r.Report.Queries, report.Query{Name: q.Name, Answer: report.NotChecked, Results: results})
 	}
 	if o.DuckDB != "" {
-		r.duck = &duckDB{program: o.DuckDB, dir: o.Dir, schema: o.Set.Database, limit: o.Limit}
+		r.duck = &duckDB{program: o.DuckDB, dir: o.Dir, schema: o.Set.Database, limit: o.Limit, threads: o.DuckDBThreads}
 		r.engines, r.Report.Engines = append(r.engines, r.duck.fetch), append(r.Report.Engines, report.Engine{Name: "DuckDB"})
 		if err := r.duck.start(ctx); err != nil {
 			return nil, errors.Join(fmt.Errorf("start DuckDB: %w", err), r.Close())

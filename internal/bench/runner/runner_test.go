@@ -51,3 +51,14 @@ func FuzzParseLiterals(f *testing.F) {
 		_, _ = parseLiterals(text) // it must not panic
 	})
 }
+
+func TestWarningsAreNoErrors(t *testing.T) {
+	for messages, want := range map[string]string{
+		"": "",
+		"\x1b[90mWARNING:\n\x1b[00mThis is deprecated.\nUse that.\n\nWarning: another\n": "",
+		"Warning: slow\nBinder Error: no column x\n\nLINE 1: x\n":                        "Binder Error: no column x",
+		"Invalid Input Error: WARNING: x\n":                                              "Invalid Input Error: WARNING: x",
+	} {
+		require.Equal(t, want, errorIn(messages))
+	}
+}
