@@ -44,8 +44,10 @@ RACE_CORE = ./raftstore ./storage/txn ./storage/kvclient ./internal/net/mux ./st
 # Releases have Pebble's zstd in Go too. Without inlining, compiling takes 40 % less time.
 RACE      = -race -tags pebblegozstd -gcflags='all=-dwarf=false -l'
 SIM       = $(GO) test -count 1 -timeout 24h -run '$(TESTS)' $(if $(SEED),-v)
+# Benchmarks use the newest DuckDB that is installed, unless DUCKDB names one.
+PEER     := $(if $(DUCKDB),-duckdb $(DUCKDB))
 DUCKDB   ?= bin/.duckdb/bin/duckdb
-ANALYTICS = bin/bench -analytics -scale 1 -runs 3 -duckdb $(DUCKDB) -reports bin/reports
+ANALYTICS = bin/bench -analytics -scale 1 -runs 3 -cores 16 $(PEER) -reports bin/reports
 OLTP      = -oltp -workloads 'point_select|read_only|write_only|tpcc' -rows 100000 -warehouses 2 -connections 8,64 -time 5s -rounds 3
 PUBLISH   = -publish docs/reference/performance.md -section
 # The tests of tests/judge whose oracle is MySQL 8.4.
@@ -61,7 +63,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb duckdb-driver tpcds debian
+.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb duckdb-update duckdb-driver tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -219,7 +221,8 @@ check-all: ## lint, api, test and race-core, with the time of each
 		start=$$(date +%s); $(MAKE) --no-print-directory $$step || exit; echo "make $$step took $$(($$(date +%s) - start)) s"; \
 	done
 
-bench-analytics: release bin/bench duckdb ## the analytical sets beside DuckDB; rewrites their tables and chart in performance.md
+bench-analytics: release bin/bench ## the analytical sets beside DuckDB, with an estimate for 16 cores; rewrites their part of performance.md
+	-$(if $(PEER),,$(MAKE) -k duckdb-update duckdb-driver)
 	rm -rf bin/reports
 	for topology in playground nodes production; do $(ANALYTICS) -set tpch -topology $$topology || exit 1; done
 	for set in ssb hits h2o events reports; do $(ANALYTICS) -set $$set || exit 1; done
@@ -251,7 +254,7 @@ bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed 
 	bin/bench -bulk 1000000 -topology production
 	-$(MAKE) -k duckdb duckdb-driver
 	for topology in playground production; do for set in tpch heavy; do \
-		bin/bench -analytics -duckdb $(DUCKDB) -set $$set -scale 10 -runs 3 -topology $$topology || exit 1; done; done
+		bin/bench -analytics $(PEER) -set $$set -scale 10 -runs 3 -topology $$topology || exit 1; done; done
 	bin/bench -scaleout 1,3,6 -scale 1 -runs 5
 	bin/bench -capacity 4,6,9 -rounds 3 -warehouses 9 -scale 1
 	bin/bench -resize
@@ -282,7 +285,10 @@ pgo: build tools ## record the CPU profile by which releases are optimized (need
 duckdb: ## DuckDB's command-line program from conda-forge, for tests and benchmarks (needs micromamba); DUCKDB=path names another
 	[ -x $(DUCKDB) ] || micromamba create -q -y -p $(CURDIR)/bin/.duckdb -c conda-forge duckdb-cli
 
-duckdb-driver: ## build bin/duckdb-driver, with which `make bench-long` compares changing data (needs a C compiler)
+duckdb-update: duckdb ## update that program to the newest release on conda-forge
+	micromamba update -q -y -p $(CURDIR)/bin/.duckdb -c conda-forge duckdb-cli
+
+duckdb-driver: ## build bin/duckdb-driver, the DuckDB of tools/duckdb, for benchmarks (needs a C compiler)
 	cd tools/duckdb && CGO_ENABLED=1 $(GO) build -o ../../bin/duckdb-driver .
 
 tpcds: ## fetch and build the generators of TPC-DS, which `make bench` runs (needs git, a C compiler, lex and yacc)

@@ -10,6 +10,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
@@ -24,7 +26,8 @@ type analyticsOptions struct {
 	evict          bool   // the restart also empties the page cache of the data
 	scaleOut       string // numbers of stores to compare; empty: none
 	stores         int    // of a production deployment; 0 means productionStores
-	duckdb         string // DuckDB's command-line program
+	cores          int    // for which times are estimated; 0: none
+	duckdb         string // candidates for DuckDB's command-line program
 	duckdbDriver   string // the program built from tools/duckdb
 	reports        string // directory of JSON and HTML reports
 	publish        string // page that gets their figures
@@ -49,7 +52,10 @@ func (o *analyticsOptions) register(fs *flag.FlagSet) {
 		"and compare the speed of both with that of each alone")
 	fs.StringVar(&o.scaleOut, "scaleout", "", "run TPC-H and large joins and groupings in one process and on clusters with these "+
 		"numbers of stores, such as 1,3,6, and report CPU time and bytes per process")
-	fs.StringVar(&o.duckdb, "duckdb", "bin/.duckdb/bin/duckdb", "DuckDB's program for -analytics, from `make duckdb`; empty: none")
+	fs.IntVar(&o.cores, "cores", 0, "for -analytics: also run both engines with this many threads, "+
+		"and estimate their times on as many cores")
+	fs.StringVar(&o.duckdb, "duckdb", "bin/.duckdb/bin/duckdb,bin/duckdb-driver",
+		"DuckDB's programs for -analytics, from `make duckdb duckdb-driver`, of which the newest runs; empty: none")
 	fs.StringVar(&o.duckdbDriver, "duckdb-driver", "bin/duckdb-driver", "DuckDB for -changing, from `make duckdb-driver`; empty: none")
 	fs.StringVar(&o.reports, "reports", "", "directory for the JSON and HTML reports of -analytics")
 	fs.StringVar(&o.publish, "publish", "", "page that gets the figures of -optimizations, of -section, or of -reports with a chart")
@@ -75,6 +81,28 @@ func installed(program string) bool {
 		log.Printf("skipping a peer: %v", err)
 	}
 	return err == nil
+}
+
+// newestDuckDB returns the installed program with the highest version in a list with commas, or "" if there is none.
+func newestDuckDB(programs string) (newest string, _ error) {
+	var highest []int
+	for program := range strings.SplitSeq(programs, ",") {
+		if !installed(program) {
+			continue
+		}
+		version := make([]int, 3)
+		out, err := exec.Command(program, "-version").Output()
+		if err == nil {
+			_, err = fmt.Sscanf(string(out), "v%d.%d.%d", &version[0], &version[1], &version[2])
+		}
+		if err != nil {
+			return "", fmt.Errorf("version of %s: %w", program, err)
+		}
+		if slices.Compare(version, highest) > 0 {
+			newest, highest = program, version
+		}
+	}
+	return newest, nil
 }
 
 // analyticsRun adds to the runner of `scree bench` what needs control of the processes: CPU time, memory, and a restart.
@@ -120,7 +148,12 @@ func measureAnalytics(ctx context.Context, o *options, w io.Writer, dir string) 
 		return fmt.Errorf("after a restart: %w", err)
 	}
 	_, err = io.WriteString(w, a.tables(r, restarted))
-	return errors.Join(err, saveReport(o, r), r.Err(), restarted.Err())
+	if err = errors.Join(err, r.Err(), restarted.Err()); err == nil && o.analytics.cores > 0 {
+		if err = a.estimateCores(ctx, r); err == nil {
+			_, err = fmt.Fprintf(w, "\n%s\n\n%s", estimateTitle(r), estimateTable(r))
+		}
+	}
+	return errors.Join(err, saveReport(o, r))
 }
 
 func newAnalyticsRun(o *options, dir string) (*analyticsRun, error) {
@@ -134,8 +167,8 @@ func newAnalyticsRun(o *options, dir string) (*analyticsRun, error) {
 	a := &analyticsRun{o: o}
 	a.used[0].cpu, a.used[1].cpu = map[string]time.Duration{}, map[string]time.Duration{}
 	a.options = runner.Options{Set: set, Runs: max(o.runs, 1), Progress: os.Stderr, Around: a.countCPU}
-	if installed(o.analytics.duckdb) {
-		a.options.DuckDB = o.analytics.duckdb
+	if a.options.DuckDB, err = newestDuckDB(o.analytics.duckdb); err != nil {
+		return nil, err
 	}
 	if o.topology == playground {
 		a.scree, err = newScreeEngine(o, set.Database, filepath.Join(dir, "scree"))
@@ -215,11 +248,15 @@ func (a *analyticsRun) recordUsage(into ...*[]processUsage) (err error) {
 	return nil
 }
 
-func (a *analyticsRun) countCPU(engine int, query string, run func()) error {
-	var pids []int
+func (a *analyticsRun) pids(engine int) (pids []int) {
 	for _, m := range a.members(engine) {
 		pids = append(pids, m.pid)
 	}
+	return pids
+}
+
+func (a *analyticsRun) countCPU(engine int, query string, run func()) error {
+	pids := a.pids(engine)
 	before, err := sumOver(pids, processCPU)
 	if err != nil {
 		return err

@@ -45,7 +45,11 @@ func (a *analyticsRun) tables(r, restarted *report.Report) string {
 		}
 	}
 	queries.line(append(all, ratioCell(ratio), "")...)
-	return fmt.Sprintf("%s, %d runs, times in ms\n\n%s\n%s\n%s", r.Title(), r.Runs, &queries, &memory, &processes)
+	title := r.Title()
+	for _, peer := range r.Engines[1:] {
+		title += ", beside " + peer.Name + " " + peer.Version
+	}
+	return fmt.Sprintf("%s, %d runs, times in ms\n\n%s\n%s\n%s", title, r.Runs, &queries, &memory, &processes)
 }
 
 func totalPeak(usages []processUsage) string {

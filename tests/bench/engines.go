@@ -40,14 +40,16 @@ func newScreeEngine(o *options, database, dir string) (*screeEngine, error) {
 	return &screeEngine{server: s, database: database}, err
 }
 
+func (s *screeEngine) processes() []*process {
+	if d, ok := s.server.(*deployment); ok {
+		return d.processes()
+	}
+	return []*process{s.server.(*process)}
+}
+
 func (s *screeEngine) members() (members []member) {
-	switch server := s.server.(type) {
-	case *process:
-		members = append(members, server.member())
-	case *deployment:
-		for _, p := range server.processes() {
-			members = append(members, p.member())
-		}
+	for _, p := range s.processes() {
+		members = append(members, p.member())
 	}
 	return members
 }

@@ -33,7 +33,7 @@ func publish(dir, page string) error {
 	}
 	measured := fmt.Sprintf("Measured on %s in MySQL mode: %s.\n", reports[0].Time.Format(time.DateOnly), conditions(reports[0]))
 	tables := fmt.Sprintf("![Warm times as a share of DuckDB's](%s)\n\n%s\nThe queries with the highest ratios:\n\n%s",
-		chartFile, totalsTable(reports), slowestTable(reports))
+		chartFile, totalsTable(reports), slowestTable(reports)) + estimatedTotals(reports)
 	return errors.Join(replaceSection(page, "conditions", measured), replaceSection(page, "analytics", tables),
 		os.WriteFile(filepath.Join(filepath.Dir(page), chartFile), []byte(ratioChart(reports)), 0o644))
 }
@@ -115,6 +115,22 @@ func totalsTable(reports []*report.Report) string {
 			cells(a.Warm, b.Warm), cells(a.First, b.First), cells(r.Engines[0].Load, r.Engines[1].Load))...)
 	}
 	return t.String()
+}
+
+// estimatedTotals returns a paragraph and a table for the reports that have an estimate for as many cores as the first.
+func estimatedTotals(reports []*report.Report) string {
+	first := reports[0]
+	if first.EstimatedCores == 0 {
+		return ""
+	}
+	var t table
+	t.head(estimateHead("set", first)...)
+	for _, r := range reports {
+		if r.EstimatedCores == first.EstimatedCores {
+			t.line(estimateLine(runLabel(r), r, r.Queries...)...)
+		}
+	}
+	return fmt.Sprintf("\n%s:\n\n%s", estimateTitle(first), &t)
 }
 
 func slowestTable(reports []*report.Report) string {

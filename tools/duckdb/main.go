@@ -2,10 +2,13 @@
 // result, and prints "ok" with the row count, or "error" with the message. If the line starts with "rows ", each row is printed
 // first, as "row" followed by its tab-separated fields, with NULL as \N. With -second, a second connection reads statements
 // from file descriptor 3 and replies on 4.
+//
+// With -batch or -version it stands in for DuckDB's own program, whose releases reach conda-forge later than the Go module.
 package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -27,18 +30,34 @@ const lineMax = 1 << 20
 func main() {
 	file := flag.String("file", "", "database file; empty: in memory")
 	second := flag.Bool("second", false, "serve a second connection on file descriptors 3 and 4")
+	batch := flag.Bool("batch", false, "read and print as DuckDB's own program does; the argument is the database file")
+	version := flag.Bool("version", false, "print the version of DuckDB")
+	const implied = "ignored; for -batch"
+	flag.String("init", "", implied)
+	flag.String("separator", "", implied)
+	flag.Bool("quote", false, implied)
+	flag.Bool("noheader", false, implied)
 	flag.Parse()
-	if err := run(*file, *second); err != nil {
+	db, err := sql.Open("duckdb", cmp.Or(*file, flag.Arg(0)))
+	if err != nil {
+		log.Fatal(err)
+	}
+	switch {
+	case *version:
+		var text string
+		err = db.QueryRow("SELECT version()").Scan(&text)
+		fmt.Println(text)
+	case *batch:
+		err = serveBatch(db, os.Stdin, os.Stdout, os.Stderr)
+	default:
+		err = run(db, *second)
+	}
+	if err := errors.Join(err, db.Close()); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(file string, second bool) error {
-	db, err := sql.Open("duckdb", file)
-	if err != nil {
-		return err
-	}
-	defer db.Close()
+func run(db *sql.DB, second bool) error {
 	if !second {
 		return serve(db, os.Stdin, os.Stdout)
 	}

@@ -22,6 +22,8 @@ type Report struct {
 	Runs     int       `json:"runs"`
 	Engines  []Engine  `json:"engines"`
 	Queries  []Query   `json:"queries"`
+	// EstimatedCores is the number of cores of each Result.Estimate, or 0 if there are none.
+	EstimatedCores int `json:"estimated_cores,omitempty"`
 }
 
 // Engine describes an engine and the conditions under which it ran.
@@ -62,6 +64,13 @@ type Result struct {
 	TimedOut  bool       `json:"timed_out,omitempty"`
 	Plan      []Operator `json:"plan,omitempty"`
 	PlanError string     `json:"plan_error,omitempty"`
+	Estimate  Estimate   `json:"estimate,omitzero"`
+}
+
+// Estimate is how long a run would take on more cores than the machine has, and its CPU time with as many threads.
+type Estimate struct {
+	Time Millis `json:"time_ms"`
+	CPU  Millis `json:"cpu_ms"`
 }
 
 // Operator is a row of EXPLAIN ANALYZE.
