@@ -11,17 +11,18 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 )
 
 // runLayout is what sorted runs have in common.
 type runLayout struct {
-	dir      *spill.Dir
-	types    []*tipb.FieldType
-	specs    []sortSpec
-	places   []int // of the sort keys among the columns
-	limit    int   // rows beyond it are of no use
-	overlaps bool  // see account.overlaps
+	dir     *spill.Dir
+	types   []*tipb.FieldType
+	specs   []sortSpec
+	places  []int           // of the sort keys among the columns
+	limit   int             // rows beyond it are of no use
+	workers scheduler.Query // that read the runs
 }
 
 // mergeDown merges neighbours until no more than fanIn runs are left. The result is the caller's to remove, after errors
@@ -108,8 +109,8 @@ func newMerger(runs []*spill.Run, l runLayout) (*merger, error) {
 		if err != nil {
 			return nil, errors.Join(err, m.close())
 		}
-		if l.overlaps {
-			m.addSource(newReadAhead(reader))
+		if l.workers.Width() > 1 {
+			m.addSource(&prefetchedRun{Reader: reader, m: m})
 		} else {
 			m.addSource(reader)
 		}
@@ -118,6 +119,28 @@ func newMerger(runs []*spill.Run, l runLayout) (*merger, error) {
 		return nil, errors.Join(err, m.close())
 	}
 	return m, nil
+}
+
+// prefetchedRun is a sortedSource that holds the next batch of its run. If it has none, the workers read one for each run of the
+// merger that has none. Runs are consumed at similar rates, so these are usually most of them.
+type prefetchedRun struct {
+	*spill.Reader
+	m    *merger
+	next Batch
+	err  error
+}
+
+func (r *prefetchedRun) Next() (b Batch, err error) {
+	if r.next.Rows == 0 && r.err == nil {
+		err = r.m.workers.ForEach(context.Background(), len(r.m.all), func(_, i int) error { // brief, so not cancelled
+			if p := r.m.all[i].reader.(*prefetchedRun); p.next.Rows == 0 && p.err == nil {
+				p.next, p.err = p.Reader.Next()
+			}
+			return nil
+		})
+	}
+	b, r.next = r.next, Batch{}
+	return b, cmp.Or(err, r.err)
 }
 
 func (m *merger) addSource(s sortedSource) {

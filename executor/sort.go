@@ -1,77 +1,78 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"math"
+	"slices"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 )
 
-// sorted is what Sort and TopN share: rows collected, ordered, and put out batch by batch. When memory is tight the rows at
-// hand are ordered and go to a file; in the end the files are merged.
+// sorted is what Sort and TopN share.
+//
+//	morsels -> one sortReader per worker -> batches in input order -> rangeSort -> one morsel per range
+//
+// A small input is sorted as a whole. When memory is tight, the collected rows are sorted and written as a run, and the runs are
+// merged at the end. Only the statement's goroutine changes the struct.
 type sorted struct {
-	in    Operator
-	x     *expr.Context
-	usage optimization.Usage
-	specs []sortSpec
-	rows  *collector // all rows of a small input, or the last chunk of a large one
-	large rangeSort  // the other chunks
-	// inChunks is false if rows is to hold an input of any size.
-	inChunks bool
-	limit    int                 // how many of the first rows are wanted
-	keys     int                 // of specs: those of the partition that bar is about
-	bar      *partitionThreshold // nil: all rows are wanted
-	order    []int32             // the sorted rows of a small input that have not been copied
-	batches  []Batch             // sorted rows that have not been returned
-	// ahead sorts the next ranges into following while batches are returned. It then owns large.
-	ahead     background
-	following []Batch
-	next      int // the number of returned rows
-	ready     bool
-	runs      []*spill.Run
-	marks     []frameMark // of the runs, for a TopN
-	merge     *merger     // of the runs
-	workers   scheduler.Query
-	count     *atomic.Uint64 // see Env.Sorted; nil after Close
+	in     Operator
+	items  []*tipb.ByItem
+	reader *sortReader
+	specs  []sortSpec
+	limit  int        // how many of the first rows are wanted
+	rows   *collector // all rows of a small input, or the last ones of a large one
+
+	env     *Env
+	x       *expr.Context
+	usage   optimization.Usage
+	input   orderedInput
+	large   rangeSort           // the other rows
+	keys    int                 // of specs: those of the partition that bar is about
+	bar     *partitionThreshold // nil: all rows are wanted
+	order   []int32             // the sorted rows of a small input that have not been copied
+	batches []Batch             // sorted rows that have not been returned
+	ranges  parallelOutput
+	next    int // the number of returned rows
+	ready   bool
+	runs    []*spill.Run
+	marks   []frameMark // of the runs, for a TopN
+	merge   *merger     // of the runs
+	workers scheduler.Query
+	count   *atomic.Uint64 // see Env.Sorted; nil after Close
 	account
 }
 
 func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
-	exprs, err := itemExprs(items)
+	r, err := newSortReader(items, in, env)
 	if err != nil {
 		return nil, err
 	}
-	compiled, err := compileAll(exprs, in.Fields(), env)
-	if err != nil {
-		return nil, err
-	}
-	specs, err := newSortSpecs(items, typesOf(compiled))
-	if err != nil {
-		return nil, err
-	}
-	rows := newCollector(in.Fields(), compiled, columnRefs(exprs, len(in.Fields())))
-	s := &sorted{in: in, specs: specs, rows: rows, limit: math.MaxInt}
+	s := &sorted{in: in, items: items, reader: r, specs: r.specs, rows: newCollector(r.types, nil, nil), limit: math.MaxInt}
 	return s, s.reset(env)
 }
 
 // reset prepares a new or closed sort for its input.
 func (s *sorted) reset(env *Env) error {
-	specs, rows := s.specs, s.rows
-	rows.truncate()
-	*s = sorted{in: s.in, x: env.Expr, specs: specs, rows: rows, limit: s.limit, count: env.Sorted, account: newAccount(env)}
-	if env.Expr.Enabled(optimization.ParallelSort) {
-		s.workers = env.Parallel
-		s.inChunks, s.large = len(specs) > 0, rangeSort{x: env.Expr, specs: specs, places: rows.places}
+	r := s.reader
+	s.rows.truncate()
+	*s = sorted{
+		in: s.in, items: s.items, reader: r, specs: s.specs, rows: s.rows, limit: s.limit,
+		env: env, x: env.Expr, count: env.Sorted, account: newAccount(env), workers: env.workersFor(optimization.ParallelSort),
+		input: orderedInput{env: env, id: optimization.ParallelSort, in: s.in, local: r, costly: r.computesKeys()},
+		large: rangeSort{x: env.Expr, specs: s.specs, types: r.types, places: r.places},
 	}
+	r.usage = 0
 	return nil
 }
 
@@ -92,26 +93,45 @@ func (s *sorted) Close() error {
 		s.count.Add(uint64(s.next))
 		s.count = nil
 	}
-	_ = s.ahead.wait() // concerns rows that are not needed
+	err := errors.Join(s.input.team.close(), s.ranges.close(), s.in.Close())
 	s.account.close()
-	err := s.in.Close()
 	if s.merge != nil {
 		err = errors.Join(err, s.merge.close())
 	}
 	return errors.Join(err, removeRuns(s.runs))
 }
 
-// take keeps the rows of b that sel lists; the collector's eval has seen b.
-func (s *sorted) take(ctx context.Context, b Batch, sel []int32) error {
-	if s.inChunks && (s.rows.rows >= expr.Threshold(s.x, sortChunkRows, 2*loweredBatchRows) || s.rows.filled() >= sortChunkBytes) {
-		s.large.add(s.rows.detach(true))
+// AcceptMorsels is called by the function of that name.
+func (s *sorted) AcceptMorsels() { s.ranges.accepted = true }
+
+// allowWorkers lets workers read the input, with the readers that stage builds.
+func (s *sorted) allowWorkers(stage Stage) {
+	exprs := make([]*tipb.Expr, 0, 8)
+	for _, item := range s.items {
+		exprs = append(exprs, item.Expr)
+	}
+	s.input.allowWorkers(exprs, stage)
+}
+
+// keptRowsMin is the number of rows from which a lasting batch is kept instead of copied.
+const keptRowsMin = 256
+
+// take collects a batch of a sortReader.
+func (s *sorted) take(ctx context.Context, b Batch, lasting bool) error {
+	full := (s.rows.rows >= chunkRows(s.x) || s.rows.filled() >= sortChunkBytes) &&
+		len(s.specs) > 0 && s.x.Enabled(optimization.ParallelSort)
+	keep := (full || s.large.rows > 0) && lasting && b.Sel == nil && b.Rows >= expr.Threshold(s.x, keptRowsMin, 4)
+	if full || keep {
+		s.flush(!keep)
 	}
 	if s.dir != nil && !s.rows.fits(b) {
 		if err := s.spill(ctx); err != nil {
 			return err
 		}
 	}
-	if err := s.rows.add(b, sel); err != nil {
+	if keep {
+		s.large.add(Batch{Cols: slices.Clone(b.Cols), Rows: b.Rows}, column.Size(b))
+	} else if err := s.rows.add(b, b.Sel); err != nil {
 		return err
 	}
 	tight, err := s.resize(s.size())
@@ -119,6 +139,22 @@ func (s *sorted) take(ctx context.Context, b Batch, sel []int32) error {
 		return s.spill(ctx)
 	}
 	return err
+}
+
+// flush moves the copied rows to s.large. See collector.detach for reserve.
+func (s *sorted) flush(reserve bool) {
+	if rows, bytes := s.rows.rows, s.rows.bytes(); rows > 0 {
+		s.large.add(Batch{Cols: arrays(s.rows.detach(reserve)), Rows: rows}, bytes)
+	}
+}
+
+// keyColumns returns the sort keys of the copied rows.
+func (s *sorted) keyColumns() []arrow.Array {
+	keys := make([]arrow.Array, len(s.specs))
+	for i, at := range s.reader.places {
+		keys[i] = s.rows.out[at].Array()
+	}
+	return keys
 }
 
 // collected returns the number of rows in memory.
@@ -131,7 +167,7 @@ func (s *sorted) size() int64 {
 		return held + s.large.bytes + int64(2*s.collected()) + int64(s.rangesPerRound())*s.large.rangeBytes()
 	}
 	texts := 0
-	for _, at := range s.rows.places {
+	for _, at := range s.reader.places {
 		texts = max(texts, len(s.rows.out[at].Data))
 	}
 	return held + int64(sortRowBytes*s.rows.rows+texts)
@@ -154,7 +190,7 @@ func (s *sorted) sort(ctx context.Context) error {
 		return err
 	}
 	s.order = rowNumbers(s.rows.rows)
-	err := sortRows(ctx, s.x, s.order, s.specs, s.rows.values())
+	err := sortRows(ctx, s.x, s.order, s.specs, s.keyColumns())
 	s.order = s.order[:min(s.limit, len(s.order))]
 	return err
 }
@@ -162,9 +198,7 @@ func (s *sorted) sort(ctx context.Context) error {
 // split is rangeSort.split for all collected rows.
 func (s *sorted) split(ctx context.Context) (bound []arrow.Array, err error) {
 	s.usage.Record(optimization.ParallelSort)
-	if s.rows.rows > 0 {
-		s.large.add(s.rows.detach(false))
-	}
+	s.flush(false)
 	return s.large.split(ctx, s.limit, s.roundWorkers())
 }
 
@@ -211,58 +245,48 @@ func rowNumbers(n int) []int32 {
 	return rows
 }
 
-// output puts out the next ordered rows.
-func (s *sorted) output(ctx context.Context) (Batch, error) {
-	if s.merge != nil {
-		if err := checkpoint(ctx); err != nil {
+// output returns the next sorted rows.
+func (s *sorted) output(ctx context.Context) (b Batch, err error) {
+	shape := batchShape{batchRows(s.x), len(s.Fields())}
+	if s.ranges.team == nil && s.large.next < len(s.large.wanted) && s.env.runsPipelines(optimization.ParallelSort) {
+		m := s.large.morsels(s.Fields(), s.roundWorkers().Width(), shape)
+		if err := s.ranges.start(ctx, m, s.env, optimization.ParallelSort); err != nil {
+			s.next = min(s.large.rows, s.limit)
 			return Batch{}, err
-		}
-		b, err := s.merge.nextBatch(min(batchRows(s.x), s.limit-s.next))
-		if err != nil {
-			return Batch{}, err
-		}
-		s.next += b.Rows
-		b.Cols = b.Cols[:s.rows.inputs]
-		return b, nil
-	}
-	if len(s.batches) == 0 {
-		if err := s.refill(ctx); err != nil {
-			return Batch{}, err
-		}
-		if len(s.batches) == 0 {
-			return Batch{}, io.EOF
 		}
 	}
-	b := s.batches[0]
-	s.batches[0], s.batches, s.next = Batch{}, s.batches[1:], s.next+b.Rows
-	return b, nil
+	switch {
+	case s.ranges.team != nil:
+		b, err = s.ranges.next(ctx)
+	case s.merge != nil:
+		if err = checkpoint(ctx); err == nil {
+			b, err = s.merge.nextBatch(min(shape.rows, s.limit-s.next))
+			b.Cols = b.Cols[:min(shape.columns, len(b.Cols))]
+		}
+	default:
+		b, err = s.nextBatch(ctx, shape)
+	}
+	s.next += b.Rows
+	return b, err
 }
 
-// refill sets s.batches. With several workers, it begins to sort the following rows, which overlaps with the work of the consumer.
-func (s *sorted) refill(ctx context.Context) (err error) {
-	shape := batchShape{batchRows(s.x), s.rows.inputs}
-	if s.ahead.done == nil {
-		s.batches, err = s.nextSorted(ctx, 1, shape)
-	} else {
-		err = errors.Join(s.ahead.wait(), checkpoint(ctx))
-		s.batches, s.following = s.following, nil
+// nextBatch returns the next rows in memory, without a pipeline.
+func (s *sorted) nextBatch(ctx context.Context, shape batchShape) (b Batch, err error) {
+	if len(s.batches) == 0 {
+		if s.batches, err = s.nextSorted(ctx, 1, shape); err != nil || len(s.batches) == 0 {
+			return Batch{}, cmp.Or(err, io.EOF)
+		}
 	}
-	if err == nil && s.overlaps(s.x, s.workers.Width()) && s.large.next < len(s.large.wanted) {
-		count := (s.rangesPerRound() + 1) / 2 // two rounds share the memory
-		s.ahead.start(func() (err error) {
-			s.following, err = s.large.sortNext(context.WithoutCancel(ctx), count, s.workers, shape) // ctx may end with this call
-			return err
-		})
-	}
-	return err
+	b, s.batches[0], s.batches = s.batches[0], Batch{}, s.batches[1:]
+	return b, nil
 }
 
 func batchOfRows(cols []arrow.Array, rows []int32) Batch {
 	return Batch{Cols: gatherAll(make([]arrow.Array, 0, len(cols)), cols, rows), Rows: len(rows)}
 }
 
-// Lasting implements Lasting: rows from memory are copies.
-func (s *sorted) Lasting() bool { return s.ready && s.merge == nil }
+// Lasting implements Lasting: sorted rows are copies.
+func (s *sorted) Lasting() bool { return true }
 
 // sortOp is Sort.
 type sortOp struct{ *sorted }
@@ -308,29 +332,31 @@ func (s sortOp) Next(ctx context.Context) (Batch, error) {
 }
 
 func (s sortOp) consume(ctx context.Context) error {
+	if s.env.runsPipelines(optimization.ParallelSort) {
+		s.allowWorkers(func(w *Worker, in Operator) (Operator, error) { return newSortReader(s.items, in, w.Env) })
+	}
 	for {
-		b, err := s.in.Next(ctx)
-		if err == io.EOF {
+		b, lasting, err := s.input.next(ctx)
+		if errors.Is(err, io.EOF) {
 			return s.finish(ctx)
 		}
 		if err != nil {
 			return err
 		}
-		if err := s.rows.eval(b); err != nil {
-			return err
-		}
-		if err := s.take(ctx, b, s.wanted(b)); err != nil {
+		b.Sel = s.wanted(b)
+		if err := s.take(ctx, b, lasting); err != nil {
 			return err
 		}
 	}
 }
 
-// wanted selects the rows of b that may be among those wanted of each partition; the collector's eval has seen b.
+// wanted selects the rows of b that may be among those wanted of each partition.
 func (s *sorted) wanted(b Batch) []int32 {
 	if s.bar == nil {
 		return b.Sel
 	}
-	rows, goOn := s.bar.filter(b, s.rows.evals[:s.keys], &s.specs[s.keys], s.rows.evals[s.keys])
+	keys := pickColumns(b.Cols, s.reader.places)
+	rows, goOn := s.bar.filter(b, keys[:s.keys], &s.specs[s.keys], keys[s.keys])
 	if rows != nil && len(rows) < b.Len() {
 		s.usage.Record(optimization.TopNThreshold)
 	}

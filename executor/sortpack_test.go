@@ -54,8 +54,9 @@ func TestPackedSortMatchesComparisonSort(t *testing.T) {
 func sortByRanges(t *testing.T, rng *rand.Rand, specs []sortSpec, keys []arrow.Array, limit, workers int) (order []int32) {
 	ctx, all := context.Background(), rowNumbers(keys[0].Len())
 	r := rangeSort{x: &expr.Context{Flags: optimization.Set{}.With(optimization.SizeThresholds).Flags}, specs: specs}
+	r.types = types(bigint)
 	for k := range specs {
-		r.places = append(r.places, 1+k)
+		r.places, r.types = append(r.places, 1+k), append(r.types, specs[k].ft)
 	}
 	for rows := range slices.Chunk(all, 1+rng.IntN(300)) {
 		cols := []*column.Builder{column.NewBuilder(bigint, 0)}
@@ -66,7 +67,7 @@ func sortByRanges(t *testing.T, rng *rand.Rand, specs []sortSpec, keys []arrow.A
 			cols = append(cols, column.NewBuilder(spec.ft, 0))
 			cols[1+k].AppendRows(keys[k], rows)
 		}
-		if r.add(cols); rng.IntN(10) == 0 {
+		if r.add(Batch{Cols: arrays(cols), Rows: len(rows)}, 0); rng.IntN(10) == 0 {
 			_, err := r.split(ctx, limit, testWorkers(workers))
 			require.NoError(t, err)
 		}

@@ -2,9 +2,12 @@ package executor
 
 import (
 	"context"
+	"io"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
@@ -19,10 +22,11 @@ import (
 // are sorted when their rows are asked for; those beyond a limit are dropped unsorted. All steps are stable, so the result does not
 // depend on the splitters or on the number of workers.
 //
-// One goroutine calls the methods. They wait for their workers, each of which has a chunk or a range to itself.
+// One goroutine calls the methods. Each worker has a chunk or a range to itself, and the chunks are read-only after split.
 type rangeSort struct {
 	x      *expr.Context
 	specs  []sortSpec
+	types  []*tipb.FieldType
 	places []int // of the sort keys among the columns
 	chunks []*sortChunk
 	rows   int
@@ -37,14 +41,13 @@ type rangeSort struct {
 
 // sortChunk holds consecutive rows of the input.
 type sortChunk struct {
-	cols   []*column.Builder
-	arrays []arrow.Array // of cols
-	first  int           // the position of its first row in the input
-	ranges []uint16      // the range of each row, until the rows are ordered by it
-	starts []int32       // of the ranges in that order, and the end of the last
+	pieces []Batch // dense and lasting; only one after reorder
+	rows   int
+	bytes  int64
+	first  int      // the position of its first row in the input
+	ranges []uint16 // the range of each row, until the rows are ordered by it
+	starts []int32  // of the ranges in that order, and the end of the last
 }
-
-func (c *sortChunk) len() int { return c.cols[0].Len() }
 
 // rangeWorker is the memory that a worker reuses.
 type rangeWorker struct {
@@ -55,7 +58,7 @@ type rangeWorker struct {
 }
 
 const (
-	// A chunk ends when it has sortChunkRows rows or sortChunkBytes bytes.
+	// A chunk of several pieces has at most sortChunkRows rows and sortChunkBytes bytes.
 	sortChunkRows  = 64 << 10
 	sortChunkBytes = 4 << 20
 	// A range has about sortRangeRows rows or sortRangeBytes bytes, unless that would make more than sortRangesMax ranges.
@@ -66,17 +69,21 @@ const (
 	sortRowBytes = 48
 )
 
-// add takes over the columns of a chunk that has rows.
-func (r *rangeSort) add(cols []*column.Builder) {
-	c := &sortChunk{cols: cols, arrays: arrays(cols), first: r.rows}
-	r.chunks, r.rows = append(r.chunks, c), r.rows+c.len()
-	for _, b := range cols {
-		r.bytes += b.Bytes()
+func chunkRows(x *expr.Context) int { return expr.Threshold(x, sortChunkRows, 2*loweredBatchRows) }
+
+// add keeps a batch that is dense, lasting and not empty, and holds so much memory.
+func (r *rangeSort) add(b Batch, bytes int64) {
+	n := len(r.chunks)
+	if n == 0 || r.chunks[n-1].rows+b.Rows > chunkRows(r.x) || r.chunks[n-1].bytes+bytes > sortChunkBytes {
+		r.chunks = append(r.chunks, &sortChunk{first: r.rows})
 	}
+	c := r.chunks[len(r.chunks)-1]
+	c.pieces, c.rows, c.bytes = append(c.pieces, b), c.rows+b.Rows, c.bytes+bytes
+	r.rows, r.bytes = r.rows+b.Rows, r.bytes+bytes
 }
 
 // reset forgets all rows.
-func (r *rangeSort) reset() { *r = rangeSort{x: r.x, specs: r.specs, places: r.places} }
+func (r *rangeSort) reset() { *r = rangeSort{x: r.x, specs: r.specs, types: r.types, places: r.places} }
 
 // rangeCount returns the number of ranges that split makes.
 func (r *rangeSort) rangeCount() int {
@@ -121,27 +128,24 @@ func (r *rangeSort) split(ctx context.Context, limit int, workers scheduler.Quer
 // reorder moves the rows of the wanted ranges into their order within each chunk, and drops the others.
 func (r *rangeSort) reorder(ctx context.Context, workers scheduler.Query) error {
 	err := workers.ForEach(ctx, len(r.chunks), func(worker, i int) error {
-		r.chunks[i].reorder(len(r.wanted), &r.workers[worker])
+		r.chunks[i].reorder(len(r.wanted), r.types, &r.workers[worker])
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	r.chunks = slices.DeleteFunc(r.chunks, func(c *sortChunk) bool { return c.len() == 0 })
+	r.chunks = slices.DeleteFunc(r.chunks, func(c *sortChunk) bool { return c.rows == 0 })
 	r.rows, r.bytes, r.workers = 0, 0, nil
 	longest := 0
 	for _, c := range r.chunks {
-		c.first, r.rows, longest = r.rows, r.rows+c.len(), max(longest, c.len())
-		for _, b := range c.cols {
-			r.bytes += b.Bytes()
-		}
+		c.first, r.rows, r.bytes, longest = r.rows, r.rows+c.rows, r.bytes+c.bytes, max(longest, c.rows)
 	}
 	r.identity = rowNumbers(longest)
 	return nil
 }
 
 // reorder keeps the rows of the first ranges, in the order of these.
-func (c *sortChunk) reorder(ranges int, w *rangeWorker) {
+func (c *sortChunk) reorder(ranges int, types []*tipb.FieldType, w *rangeWorker) {
 	w.order = slices.Grow(w.order[:0], len(c.ranges))[:len(c.ranges)]
 	var next [sortRangesMax]int32
 	copy(next[:], c.starts)
@@ -150,21 +154,24 @@ func (c *sortChunk) reorder(ranges int, w *rangeWorker) {
 		w.order[*place] = int32(row)
 		*place++
 	}
-	kept := w.order[:c.starts[ranges]]
-	if len(kept) < len(w.order) { // the worker's columns would be too large
-		w.cols = nil
+	kept := Batch{Cols: make([]arrow.Array, len(types)), Rows: int(c.starts[ranges])}
+	for i, b := range w.emptyColumns(types) {
+		whole := c.pieces[0].Cols[i]
+		if len(c.pieces) > 1 {
+			for _, p := range c.pieces {
+				b.AppendRows(p.Cols[i], nil)
+			}
+			whole = b.Array()
+		}
+		kept.Cols[i] = column.Gather(whole, w.order[:kept.Rows])
 	}
-	cols := w.emptyColumns(c.cols)
-	for i, b := range cols {
-		b.AppendRows(c.arrays[i], kept)
-	}
-	c.cols, c.arrays, c.ranges, w.cols = cols, arrays(cols), nil, c.cols
+	c.pieces, c.rows, c.bytes, c.ranges = []Batch{kept}, kept.Rows, column.Size(kept), nil
 }
 
-// emptyColumns returns the worker's columns without rows. They have the types of like.
-func (w *rangeWorker) emptyColumns(like []*column.Builder) []*column.Builder {
-	for _, b := range like[len(w.cols):] {
-		w.cols = append(w.cols, column.NewBuilder(b.Type, 0))
+// emptyColumns returns the worker's columns without rows.
+func (w *rangeWorker) emptyColumns(types []*tipb.FieldType) []*column.Builder {
+	for _, ft := range types[len(w.cols):] {
+		w.cols = append(w.cols, column.NewBuilder(ft, 0))
 	}
 	for _, b := range w.cols {
 		b.Reset()
@@ -174,6 +181,27 @@ func (w *rangeWorker) emptyColumns(like []*column.Builder) []*column.Builder {
 
 // batchShape describes the batches that sorted rows are copied to.
 type batchShape struct{ rows, columns int }
+
+// morsels returns the remaining ranges as a pipeline, of which so many are sorted at a time.
+func (r *rangeSort) morsels(fields []*tipb.FieldType, width int, shape batchShape) *Morsels {
+	idle := make(chan *rangeWorker, width) // never empty when a morsel begins
+	for range width {
+		idle <- new(rangeWorker)
+	}
+	return &Morsels{fields: fields, width: width, next: func(context.Context) (morsel, error) {
+		at := r.next
+		if at == len(r.wanted) {
+			return morsel{}, io.EOF
+		}
+		r.next++
+		return morsel{open: func(w *Worker) (Operator, error) {
+			own := <-idle
+			defer func() { idle <- own }()
+			batches, err := r.sortRange(w.team.ctx, at, own, shape)
+			return NewValues(fields, batches...), err
+		}}, nil
+	}}
+}
 
 // sortNext sorts the next ranges, at most count, and returns their wanted rows. It returns no batch only after the last range.
 func (r *rangeSort) sortNext(ctx context.Context, count int, workers scheduler.Query, shape batchShape) ([]Batch, error) {
@@ -193,9 +221,9 @@ func (r *rangeSort) sortNext(ctx context.Context, count int, workers scheduler.Q
 }
 
 func (r *rangeSort) sortRange(ctx context.Context, at int, w *rangeWorker, shape batchShape) (sorted []Batch, err error) {
-	for i, b := range w.emptyColumns(r.chunks[0].cols) {
+	for i, b := range w.emptyColumns(r.types) {
 		for _, c := range r.chunks {
-			if err := c.appendTo(b, i, r.identity[c.starts[at]:c.starts[at+1]]); err != nil {
+			if err := appendConsecutive(b, c.pieces[0].Cols[i], r.identity[c.starts[at]:c.starts[at+1]]); err != nil {
 				return nil, err
 			}
 		}
@@ -219,27 +247,28 @@ func (r *rangeSort) sortRange(ctx context.Context, at int, w *rangeWorker, shape
 	return sorted, nil
 }
 
-// appendTo appends consecutive rows of a column to b.
-func (c *sortChunk) appendTo(b *column.Builder, col int, rows []int32) error {
+// appendConsecutive is appendBounded for consecutive rows.
+func appendConsecutive(b *column.Builder, a arrow.Array, rows []int32) error {
 	if len(rows) == 0 {
 		return nil
 	}
-	src, from, to := c.cols[col], rows[0], rows[len(rows)-1]+1
-	switch kind := src.Kind; {
-	case c.arrays[col].NullN() > 0:
-		return appendBounded(b, c.arrays[col], rows)
-	case kind == column.Int64 || kind == column.Decimal64:
-		b.I64 = append(column.Grow(b.I64, len(rows)), src.I64[from:to]...)
-	case kind == column.Uint64:
-		b.U64 = append(column.Grow(b.U64, len(rows)), src.U64[from:to]...)
-	case kind == column.Bytes && len(b.Data)+len(src.Data) <= column.MaxData:
-		data, moved := src.Data[src.Ends[from]:src.Ends[to]], int32(len(b.Data))-src.Ends[from]
+	from, to := rows[0], rows[len(rows)-1]+1
+	switch text, _ := a.(*array.Binary); {
+	case a.NullN() > 0:
+		return appendBounded(b, a, rows)
+	case b.Kind == column.Int64 || b.Kind == column.Decimal64:
+		b.I64 = append(column.Grow(b.I64, len(rows)), a.(*array.Int64).Int64Values()[from:to]...)
+	case b.Kind == column.Uint64:
+		b.U64 = append(column.Grow(b.U64, len(rows)), a.(*array.Uint64).Uint64Values()[from:to]...)
+	case text != nil && len(b.Data)+len(text.ValueBytes()) <= column.MaxData:
+		ends := text.ValueOffsets()
+		data, moved := text.ValueBytes()[ends[from]-ends[0]:ends[to]-ends[0]], int32(len(b.Data))-ends[from]
 		b.Data, b.Ends = append(column.Grow(b.Data, len(data)), data...), column.Grow(b.Ends, len(rows))
-		for _, end := range src.Ends[from+1 : to+1] {
+		for _, end := range ends[from+1 : to+1] {
 			b.Ends = append(b.Ends, end+moved)
 		}
 	default:
-		return appendBounded(b, c.arrays[col], rows)
+		return appendBounded(b, a, rows)
 	}
 	b.Appended(len(rows))
 	return nil

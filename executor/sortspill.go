@@ -8,13 +8,17 @@ import (
 	"slices"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 )
 
 const (
 	fanInMax   = 32      // runs merged at a time
 	frameBytes = 1 << 20 // aimed at in batches of a run
-	writersMax = 8       // goroutines that compress the frames of a run
+	writersMax = 8       // workers that compress the frames of a run
+	// spareFramesMin is the memory of a query from which the additional frames of several workers do not matter.
+	spareFramesMin = 32 << 20
 )
 
 // spill writes the collected rows in their order as a run and forgets them.
@@ -26,7 +30,7 @@ func (s *sorted) spill(ctx context.Context) error {
 	if err := s.sort(ctx); err != nil {
 		return err
 	}
-	w := s.dir.NewWriter(s.rows.types())
+	w := s.dir.NewWriter(s.reader.types)
 	if err := s.writeRun(ctx, w, batchShape{min(perFrame, batchRows(s.x)), len(s.rows.out)}); err != nil {
 		return errors.Join(err, w.Abort())
 	}
@@ -41,12 +45,19 @@ func (s *sorted) spill(ctx context.Context) error {
 	return s.set(0)
 }
 
+// fileWorkers returns the workers that compress and read the frames of runs.
+func (s *sorted) fileWorkers() scheduler.Query {
+	if least := expr.Threshold[int64](s.x, spareFramesMin, 1); s.memory.Share(1, least) < least {
+		return s.workers.AtMost(1)
+	}
+	return s.workers
+}
+
 // writeRun compresses several frames at a time if the sort has workers.
 func (s *sorted) writeRun(ctx context.Context, w *spill.Writer, shape batchShape) error {
 	const framesPerWorker = 4
-	workers, frames := s.workers.AtMost(1), 1
-	if s.overlaps(s.x, s.workers.Width()) {
-		workers = s.workers.AtMost(writersMax)
+	workers, frames := s.fileWorkers().AtMost(writersMax), 1
+	if workers.Width() > 1 {
 		frames = workers.Width() * framesPerWorker
 	}
 	for {
@@ -82,7 +93,7 @@ func (s *sorted) markFrame(b Batch) {
 	if s.limit == math.MaxInt || len(s.specs) == 0 {
 		return
 	}
-	prefixes, _ := s.specs[0].prefixes(column.Gather(b.Cols[s.rows.places[0]], []int32{int32(b.Rows - 1)}))
+	prefixes, _ := s.specs[0].prefixes(column.Gather(b.Cols[s.reader.places[0]], []int32{int32(b.Rows - 1)}))
 	s.marks = append(s.marks, frameMark{prefixes[0], b.Rows})
 }
 
@@ -108,15 +119,14 @@ func rowsOf(bytes, total int64, rows int) int {
 // layout tells the merger what the runs hold.
 func (s *sorted) layout() runLayout {
 	return runLayout{
-		dir: s.dir, types: s.rows.types(), specs: s.specs, places: s.rows.places, limit: s.limit,
-		overlaps: s.overlaps(s.x, s.workers.Width()),
+		dir: s.dir, types: s.reader.types, specs: s.specs, places: s.reader.places, limit: s.limit, workers: s.fileWorkers(),
 	}
 }
 
 // fanIn is how many runs have a batch in memory at a time, each twice: packed and not, and perhaps the next one.
 func (s *sorted) fanIn() int {
 	frame, copies := int64(1), int64(2)
-	if s.overlaps(s.x, s.workers.Width()) {
+	if s.fileWorkers().Width() > 1 {
 		copies++
 	}
 	for _, r := range s.runs {

@@ -65,17 +65,20 @@ func (r *rangeSort) sample(n int) (keys []arrow.Array, positions []int, err erro
 	}
 	cols := make([]*column.Builder, len(r.places))
 	for k, at := range r.places {
-		cols[k] = column.NewBuilder(r.chunks[0].cols[at].Type, n)
+		cols[k] = column.NewBuilder(r.types[at], n)
 	}
-	rest, rows := positions, make([]int32, 0, n)
+	rest, rows, first := positions, make([]int32, 0, n), 0
 	for _, c := range r.chunks {
-		for rows = rows[:0]; len(rest) > 0 && rest[0] < c.first+c.len(); rest = rest[1:] {
-			rows = append(rows, int32(rest[0]-c.first))
-		}
-		for k, at := range r.places {
-			if err := appendBounded(cols[k], c.arrays[at], rows); err != nil {
-				return nil, nil, err
+		for _, p := range c.pieces {
+			for rows = rows[:0]; len(rest) > 0 && rest[0] < first+p.Rows; rest = rest[1:] {
+				rows = append(rows, int32(rest[0]-first))
 			}
+			for k, at := range r.places {
+				if err := appendBounded(cols[k], p.Cols[at], rows); err != nil {
+					return nil, nil, err
+				}
+			}
+			first += p.Rows
 		}
 	}
 	return arrays(cols), positions, nil
@@ -112,30 +115,11 @@ func (s *splitters) index() {
 
 // assign sets the range of each row of c, and where the ranges will start.
 func (s *splitters) assign(c *sortChunk, places []int, w *rangeWorker) {
-	w.words = slices.Grow(w.words[:0], c.len())[:c.len()]
-	clear(w.words)
-	exact := false
-	if first := c.arrays[places[0]]; s.common != nil {
-		s.specs[0].putSuffixes(w.words, first.(*array.Binary), s.common)
-	} else {
-		exact = s.specs[0].putPrefixes(w.words, first, allWords)
-	}
-	c.ranges = make([]uint16, c.len())
-	for from := 0; from < len(c.ranges); from += column.BatchSize {
-		s.countLess(c.ranges[from:min(from+column.BatchSize, len(c.ranges))], w.words[from:])
-	}
-	tied := w.order[:0]
-	for row, at := range c.ranges {
-		if s.heads[at%sortRangesMax] == w.words[row] {
-			tied = append(tied, int32(row))
-		}
-	}
-	if w.order = tied; len(tied) > 0 {
-		t := s.newTieBreaker(pickColumns(c.arrays, places), len(tied) > c.len()/8)
-		t.words[0], t.exact[0] = w.words, exact
-		for _, row := range tied {
-			c.ranges[row] = uint16(t.rangeOf(int(row), c.first+int(row), int(c.ranges[row])))
-		}
+	c.ranges = make([]uint16, c.rows)
+	at := 0
+	for _, p := range c.pieces {
+		s.findRanges(c.ranges[at:at+p.Rows], pickColumns(p.Cols, places), c.first+at, w)
+		at += p.Rows
 	}
 	c.starts = make([]int32, s.ranges()+1)
 	for _, at := range c.ranges {
@@ -143,6 +127,34 @@ func (s *splitters) assign(c *sortChunk, places []int, w *rangeWorker) {
 	}
 	for at := range s.ranges() {
 		c.starts[at+1] += c.starts[at]
+	}
+}
+
+// findRanges computes the ranges of rows that begin at position first of the input.
+func (s *splitters) findRanges(ranges []uint16, keys []arrow.Array, first int, w *rangeWorker) {
+	w.words = slices.Grow(w.words[:0], len(ranges))[:len(ranges)]
+	clear(w.words)
+	exact := false
+	if s.common != nil {
+		s.specs[0].putSuffixes(w.words, keys[0].(*array.Binary), s.common)
+	} else {
+		exact = s.specs[0].putPrefixes(w.words, keys[0], allWords)
+	}
+	for from := 0; from < len(ranges); from += column.BatchSize {
+		s.countLess(ranges[from:min(from+column.BatchSize, len(ranges))], w.words[from:])
+	}
+	tied := w.order[:0]
+	for row, at := range ranges {
+		if s.heads[at%sortRangesMax] == w.words[row] {
+			tied = append(tied, int32(row))
+		}
+	}
+	if w.order = tied; len(tied) > 0 {
+		t := s.newTieBreaker(keys, len(tied) > len(ranges)/8)
+		t.words[0], t.exact[0] = w.words, exact
+		for _, row := range tied {
+			ranges[row] = uint16(t.rangeOf(int(row), first+int(row), int(ranges[row])))
+		}
 	}
 }
 

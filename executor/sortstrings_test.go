@@ -85,10 +85,9 @@ func TestSortByRangesWithCommonPrefix(t *testing.T) {
 		s.index()
 		require.NotNil(rt, s.common)
 		rows := texts(100, "каталог/", "КАТАЛОГ/", "кат", "я", "")
-		c := &sortChunk{arrays: []arrow.Array{rows.Array()}}
-		c.cols = []*column.Builder{rows}
+		c := &sortChunk{pieces: []Batch{{Cols: []arrow.Array{rows.Array()}, Rows: 100}}, rows: 100}
 		s.assign(c, []int{0}, new(rangeWorker))
-		compare := specs[0].comparerOf(c.arrays[0], s.keys[0])
+		compare := specs[0].comparerOf(rows.Array(), s.keys[0])
 		require.Len(rt, c.ranges, 100)
 		for row, got := range c.ranges {
 			want := 0

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
+	"sync/atomic"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 )
@@ -21,13 +19,14 @@ import (
 // It collects rows until it has about 2N, sorts them, and keeps the first N. A topNThreshold drops most rows of a long input with
 // one comparison. Other columns than the sort columns are materialized late: a scan below decodes them, and a join below copies
 // their strings, only for the rows that pass.
+//
+// Each worker of a parallel pipeline below has its own threshold, which also follows that of the collected rows.
 type topN struct {
 	*sorted
-	scan      Scan // the input, if it decodes columns on demand; else nil
-	pruneAt   int  // number of collected rows that triggers prune
-	loads     int  // batches for which the scan has decoded all columns since the last prune
+	pruneAt   int // number of collected rows that triggers prune
+	loads     int // batches for which the scan has decoded all columns since the last prune
 	threshold topNThreshold
-	showKeys  func(arrow.Array, Batch) // Env.SortKeys
+	shared    atomic.Pointer[topNBound] // that of threshold, while workers run
 }
 
 const (
@@ -48,8 +47,8 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 	s.limit = int(min(e.TopN.GetLimit(), 1<<30))
 	t := &topN{sorted: s}
 	if scan, ok := env.lazyScan(s.in); ok {
-		t.scan = scan
-		for _, x := range s.rows.exprs {
+		s.reader.scan = scan
+		for _, x := range s.reader.exprs {
 			x.LoadFrom(scan)
 		}
 	} else {
@@ -60,53 +59,26 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 
 // reset prepares a new or closed TopN for its input.
 func (t *topN) reset(env *Env) error {
-	*t = topN{
-		sorted: t.sorted, scan: t.scan, showKeys: env.SortKeys,
-		pruneAt: 2*t.limit + expr.Threshold(env.Expr, topNSlack, 4), threshold: newTopNThreshold(t.limit),
+	*t = topN{sorted: t.sorted, pruneAt: 2*t.limit + expr.Threshold(env.Expr, topNSlack, 4), threshold: newTopNThreshold(t.limit)}
+	r := t.reader
+	if r.showKeys = env.SortKeys; len(t.specs) > 0 && env.Expr.Enabled(optimization.TopNThreshold) {
+		r.threshold = &t.threshold
 	}
-	if t.scan != nil && len(t.specs) > 0 && t.rows.places[0] < t.rows.inputs {
-		TellTop(t.scan, t.rows.places[0], &TopRows{t.specs[0].desc, &t.threshold})
+	if r.scan != nil && len(t.specs) > 0 && r.places[0] < len(t.Fields()) {
+		TellTop(r.scan, r.places[0], &TopRows{t.specs[0].desc, &t.threshold})
 	}
 	return t.sorted.reset(env)
 }
 
-// nextRows returns the next input batch with its sort columns loaded.
-func (t *topN) nextRows(ctx context.Context) (Batch, error) {
-	var b Batch
-	var err error
-	if t.scan != nil {
-		b, err = t.scan.NextRows(ctx)
-	} else {
-		b, err = t.in.Next(ctx)
-		b.Cols = slices.Clone(b.Cols) // load replaces elements
+// newReader is the Stage of a TopN.
+func (t *topN) newReader(w *Worker, in Operator) (Operator, error) {
+	r, err := newSortReader(t.items, in, w.Env)
+	if err == nil && t.reader.threshold != nil {
+		own := newTopNThreshold(t.limit)
+		own.shared, r.threshold = &t.shared, &own
 	}
-	for _, at := range t.rows.places {
-		if err == nil && at < t.rows.inputs {
-			err = t.load(b, at, b.Sel)
-		}
-	}
-	return b, err
-}
-
-// loadRest loads the remaining columns for the rows in sel.
-func (t *topN) loadRest(b Batch, sel []int32) error {
-	for i := range b.Cols {
-		if err := t.load(b, i, sel); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (t *topN) load(b Batch, col int, sel []int32) error {
-	switch {
-	case b.Cols[col] != nil && !column.IsEncoded(b.Cols[col]):
-		return nil
-	case t.scan == nil:
-		b.Cols[col] = column.Plain(b.Cols[col], nil, sel)
-		return nil
-	}
-	return t.scan.Load(col, sel)
+	AllowEncoded(in)
+	return r, err
 }
 
 func (t *topN) Next(ctx context.Context) (Batch, error) {
@@ -119,40 +91,25 @@ func (t *topN) Next(ctx context.Context) (Batch, error) {
 }
 
 func (t *topN) consume(ctx context.Context) error {
+	if t.reader.scan == nil && t.env.runsPipelines(optimization.ParallelSort) {
+		t.allowWorkers(t.newReader)
+	}
 	for t.limit > 0 {
-		b, err := t.nextRows(ctx)
+		b, lasting, err := t.input.next(ctx)
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
 			return err
 		}
-		if err := t.rows.eval(b); err != nil {
-			return err
-		}
-		if t.showKeys != nil && len(t.specs) > 0 {
-			t.showKeys(t.rows.evals[0], b)
-		}
-		sel := b.Sel
-		if len(t.specs) > 0 && t.x.Enabled(optimization.TopNThreshold) {
-			if sel = t.threshold.filter(b, t.specs, t.rows.evals); sel != nil && len(sel) < b.Len() {
-				t.usage.Record(optimization.TopNThreshold)
-			}
-		}
-		if sel != nil && len(sel) == 0 {
-			continue
-		}
-		if err := t.loadRest(b, sel); err != nil {
-			return err
-		}
 		runs := len(t.runs)
-		if err := t.take(ctx, b, sel); err != nil {
+		if err := t.take(ctx, b, lasting); err != nil {
 			return err
 		}
 		if len(t.runs) > runs {
 			t.threshold.lower(t.spilledBound())
 		}
-		if t.scan != nil {
+		if t.reader.scan != nil {
 			t.loads++
 		}
 		if t.collected() > t.limit && t.collected()+loadRows*t.loads >= t.pruneAt {
@@ -160,6 +117,10 @@ func (t *topN) consume(ctx context.Context) error {
 			if err := t.prune(ctx); err != nil {
 				return err
 			}
+		}
+		if t.input.team.team != nil { // the rows that workers have yet to filter come after all collected ones
+			bound := t.threshold.topNBound
+			t.shared.Store(&bound)
 		}
 	}
 	return t.finish(ctx)
@@ -185,7 +146,7 @@ func (t *topN) prune(ctx context.Context) error {
 	t.rows.keep(t.order)
 	t.order = nil
 	if len(t.specs) > 0 {
-		t.threshold.setLast(t.specs, gatherAll(nil, t.rows.values(), []int32{int32(t.limit - 1)}))
+		t.threshold.setLast(t.specs, gatherAll(nil, t.keyColumns(), []int32{int32(t.limit - 1)}))
 	}
 	return t.account.set(t.rows.bytes())
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -19,19 +20,24 @@ import (
 // therefore collected even if every batch sorts before all earlier ones, as in a query for the latest rows of a table that was
 // written in time order.
 type topNThreshold struct {
+	topNBound
 	limit    int
-	prefix   uint64
-	prefixes []uint64 // of the current batch
-	least    []uint64 // scratch space for nthSmallest
-	rows     []int32  // result of filter; never nil, which would select all rows
+	shared   *atomic.Pointer[topNBound] // of rows that precede all batches to come; nil unless this is a worker's threshold
+	prefixes []uint64                   // of the current batch
+	least    []uint64                   // scratch space for nthSmallest
+	rows     []int32                    // result of filter; never nil, which would select all rows
+}
 
+// topNBound is what a topNThreshold knows of the N-th row.
+type topNBound struct {
+	prefix uint64
 	// last holds the sort columns of the N-th row at the latest prune, and lastPrefix its prefix. It is nil before that.
 	last       []arrow.Array
 	lastPrefix uint64
 }
 
 func newTopNThreshold(limit int) topNThreshold {
-	return topNThreshold{limit: limit, prefix: math.MaxUint64, rows: []int32{}}
+	return topNThreshold{limit: limit, topNBound: topNBound{prefix: math.MaxUint64}, rows: []int32{}}
 }
 
 func (t *topNThreshold) lower(prefix uint64) { t.prefix = min(t.prefix, prefix) }
@@ -69,6 +75,11 @@ func (t *topNThreshold) dropTies(specs []sortSpec, keys []arrow.Array) {
 // filter selects the rows of b that may be among the first N. keys are the ORDER BY columns.
 func (t *topNThreshold) filter(b Batch, specs []sortSpec, keys []arrow.Array) []int32 {
 	spec, values := &specs[0], keys[0]
+	if t.shared != nil {
+		if bound := t.shared.Load(); bound != nil {
+			t.topNBound = topNBound{min(t.prefix, bound.prefix), bound.last, bound.lastPrefix}
+		}
+	}
 	if t.prefix == math.MaxUint64 && t.last == nil && b.Len() <= t.limit {
 		return b.Sel
 	}
