@@ -38,6 +38,8 @@ type window struct {
 	next   int64   // the first row that is not put out
 	ended  bool    // no more input
 	states int64   // the memory that the functions have charged
+	// prepaid is the memory that the window's morsel has charged for it.
+	prepaid int64
 	account
 }
 
@@ -153,7 +155,7 @@ func (w *window) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if b, err = w.eval.dense(b); err != nil {
+	if b, err = w.eval.dense(b, hasStableBatches(w.in)); err != nil {
 		return err
 	}
 	w.edges.add(b, w.log.end)
@@ -161,7 +163,7 @@ func (w *window) read(ctx context.Context) error {
 	return w.chargeState(0)
 }
 
-func (w *window) bytes() int64 { return w.log.bytes + w.edges.bytes() + w.states }
+func (w *window) bytes() int64 { return max(w.log.bytes+w.edges.bytes()+w.states-w.prepaid, 0) }
 
 // chargeState charges a change in the memory of a function's state. It spills the log if memory is tight.
 func (w *window) chargeState(delta int64) error {
@@ -225,8 +227,6 @@ type windowColumns struct {
 	inputs int
 	in     []*tipb.FieldType
 	exprs  exprSet
-	// lasting says that the input's batches stay valid, and need no copy.
-	lasting bool
 }
 
 // add returns the place of an expression's column, and its type.
@@ -249,9 +249,9 @@ func (c *windowColumns) types() []*tipb.FieldType {
 }
 
 // dense makes a batch that lives as long as the log wants.
-func (c *windowColumns) dense(b Batch) (Batch, error) {
+func (c *windowColumns) dense(b Batch, lasting bool) (Batch, error) {
 	out := Batch{Cols: slices.Clone(b.Cols), Rows: b.Rows}
-	if b.Sel != nil || !c.lasting {
+	if b.Sel != nil || !lasting {
 		out = column.Compact(b)
 	}
 	computed := Batch{Cols: make([]arrow.Array, len(c.exprs.list)), Rows: out.Rows}

@@ -168,7 +168,7 @@ func (w *hashWindow) consume(ctx context.Context) error {
 
 // addBatch aggregates b and appends it to the log, which spills if memory runs low.
 func (w *hashWindow) addBatch(b Batch) error {
-	b, err := w.eval.dense(b)
+	b, err := w.eval.dense(b, hasStableBatches(w.in))
 	if err != nil || b.Rows == 0 {
 		return err
 	}

@@ -14,34 +14,31 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// parallelWindow computes window functions in parallel (optimization.ParallelWindow). It splits its sorted input into chunks of
-// whole partitions, and runs a separate window operator on each chunk.
+// parallelWindow cuts its sorted input into chunks of whole partitions, which are its morsels (optimization.ParallelWindow).
 //
-//	Sort -> windowChunk -> workerPool[one window per chunk] -> reader, in input order
+//	sorted batches -> windowChunk -> one window per morsel -> ...
 //
-// See window.canParallelize for the precondition. The first chunk, which is the whole input of most queries, runs in the reader's
-// goroutine. So does a chunk with a partition that is too large to buffer.
-//
-// The reader's goroutine owns the struct. Worker i uses workers[i] and the batches of its job, and only reads desc. Warnings are
-// collected only while no job is in progress.
+// See window.canParallelize for the precondition. The statement's goroutine computes the first chunk, which is the whole input of
+// most queries. It also computes a chunk that is too large to buffer, as a stream, between two pipelines.
 type parallelWindow struct {
-	desc     *tipb.Window
-	env      *Env
-	fields   []*tipb.FieldType
-	chunk    *windowChunk
-	local    *window     // runs the current chunk in the reader's goroutine; nil while the pool runs
-	pool     *workerPool // nil until started
-	workers  []*Env
-	reserved int64 // bytes reserved for the chunks in progress
-	peak     int64 // peak memory of the local windows
+	desc    *tipb.Window
+	env     *Env
+	fields  []*tipb.FieldType
+	chunk   *windowChunk
+	local   *window // of the current chunk; nil while there is a pipeline
+	out     parallelOutput
+	started bool
+	// localRows is the least size of a local chunk. It doubles with each, so there are few pipelines.
+	localRows int
+	peak      int64 // memory of one chunk
 }
 
 const (
-	// windowChunkRows is the target number of rows in a chunk. windowChunkBytes is the largest chunk that is passed to a worker.
-	windowChunkRows  = 2 * column.BatchSize
-	windowChunkBytes = 2 << 20
-	// windowWorkersMax bounds the workers. More would wait for the reader, which splits the input and consumes the results.
-	windowWorkersMax = 8
+	// windowChunkRows is the least number of rows in a morsel.
+	windowChunkRows = 4 * column.BatchSize
+	// A morsel has at most windowChunkBytes, and 1/windowChunkShare of the query's memory.
+	windowChunkBytes = 64 << 20
+	windowChunkShare = 32
 )
 
 // canParallelize reports whether w can run as a parallelWindow. It needs several workers, a PARTITION BY of plain input columns,
@@ -54,137 +51,144 @@ func (w *window) canParallelize(d *tipb.Window, env *Env) bool {
 
 // newParallelWindow wraps w, which computes the first chunk.
 func newParallelWindow(w *window, d *tipb.Window, env *Env) *parallelWindow {
-	chunk := &windowChunk{in: w.in, keys: w.edges.partition, minRows: parallelThreshold(env.Expr)}
+	rows := parallelThreshold(env.Expr)
+	chunk := &windowChunk{in: w.in, keys: w.edges.partition, minRows: rows}
 	w.in = chunk
-	return &parallelWindow{desc: d, env: env, fields: w.fields, chunk: chunk, local: w}
+	return &parallelWindow{desc: d, env: env, fields: w.fields, chunk: chunk, local: w, localRows: rows}
 }
 
 func (t *parallelWindow) Fields() []*tipb.FieldType { return t.fields }
+func (t *parallelWindow) AcceptMorsels()            { t.out.accepted = true }
+func (t *parallelWindow) Lasting() bool             { return t.out.team != nil }
+func (t *parallelWindow) Close() error {
+	return errors.Join(t.out.close(), t.closeLocal(), t.chunk.in.Close())
+}
 
 func (t *parallelWindow) memoryMax() int64 {
 	if t.local != nil {
 		t.peak = max(t.peak, t.local.memoryMax())
 	}
-	return t.peak + t.reserved
+	return t.peak
 }
 
-func (t *parallelWindow) Close() (err error) {
-	t.pool.stop()
-	t.collectWarnings()
-	t.env.Memory.Shrink(t.reserved)
-	if t.local != nil {
-		err = t.local.Close()
+func (t *parallelWindow) closeLocal() (err error) {
+	if t.memoryMax(); t.local != nil {
+		err, t.local = t.local.Close(), nil
 	}
-	return errors.Join(err, t.chunk.in.Close())
-}
-
-func (t *parallelWindow) collectWarnings() {
-	for _, m := range t.workers {
-		collectWarnings(t.env.Expr.Warnings, m)
-	}
-}
-
-func (t *parallelWindow) Next(ctx context.Context) (Batch, error) {
-	for {
-		var b Batch
-		var err error
-		switch {
-		case t.local != nil:
-			if b, err = t.local.Next(ctx); errors.Is(err, io.EOF) {
-				err = t.finishLocal(ctx)
-			}
-		case t.pool == nil:
-			return Batch{}, io.EOF
-		default:
-			if b, err = t.pool.nextBatch(ctx); !errors.Is(err, io.EOF) {
-				break
-			}
-			if t.collectWarnings(); len(t.chunk.replay) > 0 {
-				t.local, err = newSortedWindow(t.desc, t.chunk, t.env)
-			}
-		}
-		if err != nil || b.Len() > 0 {
-			return b, err
-		}
-	}
-}
-
-// finishLocal closes the local window, and starts the pool if input remains. If no memory can be reserved for the pool, a new local
-// window processes all remaining rows.
-func (t *parallelWindow) finishLocal(ctx context.Context) error {
-	t.peak = max(t.peak, t.local.memoryMax())
-	err := t.local.Close()
-	if t.local = nil; err != nil || t.chunk.last || t.pool != nil {
-		return err
-	}
-	workers := min(t.env.Parallel.Width(), windowWorkersMax)
-	if held := int64(2 * workers * jobsPerWorker * windowChunkBytes); t.env.Memory.GrowSpare(held) { // for input and results
-		t.reserved = held
-		for range workers {
-			env := t.env.forWorker()
-			env.Memory = nil
-			t.workers = append(t.workers, env)
-		}
-		optimization.ParallelWindow.Applied()
-		t.pool = newWorkerPool(ctx, workers, 2*windowChunkRows/column.BatchSize, t.nextJob)
-		return nil
-	}
-	t.chunk.begin(-1)
-	t.local, err = newSortedWindow(t.desc, t.chunk, t.env)
 	return err
 }
 
-// nextJob reads the next chunk and returns the job that computes it. If the chunk is too large, nextJob returns io.EOF and leaves
-// the batches that it has read in windowChunk.replay for a local window.
-func (t *parallelWindow) nextJob(ctx context.Context) (poolJob, error) {
-	var batches []Batch
-	t.chunk.begin(expr.Threshold(t.env.Expr, windowChunkRows, loweredBatchRows))
-	for size := int64(0); size <= windowChunkBytes; {
-		b, err := t.chunk.Next(ctx)
-		if errors.Is(err, io.EOF) && len(batches) > 0 {
-			return t.job(batches), nil
+func (t *parallelWindow) Next(ctx context.Context) (b Batch, err error) {
+	if !t.started {
+		t.started = true
+		t.chunk.rest, t.chunk.err = t.chunk.in.Next(ctx)
+		t.chunk.ended = t.chunk.err == nil && isRunningWorkers(t.chunk.in) // the input is large, so the first chunk is empty
+	}
+	for {
+		if b, err = t.out.next(ctx); !errors.Is(err, io.EOF) {
+			return b, err
+		}
+		if t.local == nil {
+			if len(t.chunk.replay) == 0 {
+				return Batch{}, t.chunk.err
+			}
+			t.localRows *= 2
+			t.chunk.minRows = t.localRows
+			if t.local, err = t.newWindow(t.chunk, t.env); err != nil {
+				return Batch{}, err
+			}
+		}
+		if b, err = t.local.Next(ctx); !errors.Is(err, io.EOF) {
+			return b, err
+		}
+		if err = t.closeLocal(); err == nil && t.chunk.err == nil {
+			err = t.out.start(ctx, &Morsels{fields: t.fields, next: t.nextMorsel, kept: true}, t.env, optimization.ParallelWindow)
 		}
 		if err != nil {
-			return nil, err
+			return Batch{}, err
 		}
-		if b.Sel != nil || !hasStableBatches(t.chunk.in) {
-			b = column.Compact(b)
+	}
+}
+
+// isRunningWorkers reports whether op is a sort or window whose last batch has come from a parallel pipeline.
+func isRunningWorkers(op Operator) bool {
+	switch op := undecorated(op).(type) {
+	case sortOp:
+		return op.ranges.team != nil
+	case *parallelWindow:
+		return op.out.team != nil
+	}
+	return false
+}
+
+// newWindow returns the operator for a further chunk. The first one has reported the warnings of constants.
+func (t *parallelWindow) newWindow(in Operator, env *Env) (*window, error) {
+	if warnings := env.Expr.Warnings; warnings != nil {
+		defer func(before expr.Warnings) { *warnings = before }(*warnings)
+	}
+	return newSortedWindow(t.desc, in, env)
+}
+
+// nextMorsel reads the next chunk. If that is too large or the input fails, it ends the pipeline, and leaves the batches in
+// windowChunk.replay for a local window.
+func (t *parallelWindow) nextMorsel(ctx context.Context) (morsel, error) {
+	var batches []Batch
+	t.chunk.minRows, t.chunk.rows, t.chunk.ended = expr.Threshold(t.env.Expr, windowChunkRows, loweredBatchRows), 0, false
+	most := t.env.Memory.Share(windowChunkShare, expr.Threshold[int64](t.env.Expr, windowChunkBytes, 4<<10))
+	for size := int64(0); size <= most; {
+		b, err := t.chunk.Next(ctx)
+		if errors.Is(err, io.EOF) && len(batches) > 0 {
+			return t.morselOf(batches, 2*size), nil // the rest is for edges and computed columns
 		}
+		if err != nil {
+			break
+		}
+		b = retain(b, t.chunk)
 		batches, size = append(batches, b), size+column.Size(b)
 	}
 	t.chunk.replay = batches
-	return nil, io.EOF
+	return morsel{}, io.EOF
 }
 
-func (t *parallelWindow) job(batches []Batch) poolJob {
-	in := t.chunk.Fields()
-	retain := func(b Batch) Batch { // the input columns last
-		b.Cols = append(b.Cols[:len(in)], column.Compact(Batch{Cols: b.Cols[len(in):], Rows: b.Rows}).Cols...)
-		return b
-	}
-	return func(ctx context.Context, worker int, emit func(Batch) error) error {
-		w, err := newSortedWindow(t.desc, NewValues(in, batches...), t.workers[worker])
+func (t *parallelWindow) morselOf(batches []Batch, bytes int64) morsel {
+	t.peak = max(t.peak, bytes)
+	in := &windowChunk{in: NewValues(t.chunk.Fields()), replay: batches, ended: true}
+	return morsel{bytes: bytes, open: func(worker *Worker) (Operator, error) {
+		w, err := t.newWindow(in, worker.Env)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		w.eval.lasting = true
-		return errors.Join(emitAll(ctx, w, retain, emit), w.Close())
-	}
+		w.prepaid, w.dir, w.log.dir, w.spillIn = bytes, t.env.Spill, t.env.Spill, 0
+		return lastingWindow{w}, nil
+	}}
 }
 
-// windowChunk returns sorted input up to a partition boundary, and then io.EOF. begin starts the next chunk.
+// lastingWindow copies the results of the functions. The other columns of a window's batches last anyway.
+type lastingWindow struct{ *window }
+
+func (w lastingWindow) Next(ctx context.Context) (Batch, error) {
+	b, err := w.window.Next(ctx)
+	if err == nil {
+		results := b.Cols[w.eval.inputs:]
+		copy(results, column.Compact(Batch{Cols: results, Rows: b.Rows}).Cols)
+	}
+	return b, err
+}
+
+// windowChunk returns sorted input up to a partition boundary, and then io.EOF while ended is set.
 type windowChunk struct {
 	in      Operator
 	keys    []windowKey
-	minRows int     // rows to read before looking for a boundary; negative means all
+	minRows int     // rows to read before looking for a boundary
 	rows    int     // rows read for this chunk
-	replay  []Batch // batches of this chunk to return again
-	rest    Batch   // the rows of the last batch that belong to the next chunk
+	replay  []Batch // lasting batches of this chunk to return again
+	rest    Batch   // the rows of the input's last batch that have not been returned
 	ended   bool
-	last    bool // the input is exhausted
+	lasting bool  // the last batch is
+	err     error // that has ended the input, such as io.EOF
 }
 
-func (p *windowChunk) begin(minRows int) { p.minRows, p.rows, p.ended = minRows, 0, false }
+func (p *windowChunk) Lasting() bool { return p.lasting }
 
 func (p *windowChunk) Fields() []*tipb.FieldType { return p.in.Fields() }
 
@@ -194,20 +198,18 @@ func (p *windowChunk) Close() error { return nil }
 func (p *windowChunk) Next(ctx context.Context) (b Batch, err error) {
 	switch {
 	case len(p.replay) > 0:
-		b, p.replay = p.replay[0], p.replay[1:]
-		return b, nil
-	case p.ended || p.last:
+		b, p.replay[0], p.replay, p.lasting = p.replay[0], Batch{}, p.replay[1:], true
+		return b, checkpoint(ctx)
+	case p.ended:
 		return Batch{}, io.EOF
+	case p.err != nil:
 	case p.rest.Len() > 0:
 		b, p.rest = p.rest, Batch{}
 	default:
-		if b, err = p.in.Next(ctx); err != nil {
-			p.last = errors.Is(err, io.EOF)
-			return Batch{}, err
-		}
+		b, p.err = p.in.Next(ctx)
 	}
-	if p.rows += b.Len(); p.minRows < 0 || p.rows < p.minRows {
-		return b, nil
+	if p.rows, p.lasting = p.rows+b.Len(), hasStableBatches(p.in); p.err != nil || p.rows < p.minRows {
+		return b, p.err
 	}
 	if cut := p.lastPartition(b); cut > 0 {
 		if b.Sel == nil {
