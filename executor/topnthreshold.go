@@ -28,7 +28,7 @@ type topNThreshold struct {
 	rows     []int32                    // result of filter; never nil, which would select all rows
 }
 
-// topNBound is what a topNThreshold knows of the N-th row.
+// topNBound is an upper bound on the N-th row.
 type topNBound struct {
 	prefix uint64
 	// last holds the sort columns of the N-th row at the latest prune, and lastPrefix its prefix. It is nil before that.
