@@ -76,4 +76,5 @@ var (
 	SpatialOperations = since(7, "ST_Union, ST_Equals and the other spatial functions of 0.7.0")
 
 	AutoIncrementOwner = since(8, "AUTO_INCREMENT values from the memory of their owner")
+	ExchangeConcat     = since(8, "GROUP_CONCAT in exchanges")
 )

@@ -35,8 +35,10 @@ var (
 	_ physical.Stores  = (*functions)(nil)
 )
 
-// StoresRunAnalytics implements physical.Stores.
-func (f *functions) StoresRunAnalytics() bool { return f.supported() }
+// StoresSupport implements physical.Stores.
+func (f *functions) StoresSupport(needed feature.Feature) bool {
+	return needed == feature.StoreFunctions && f.supported() // a plan has no exchanges
+}
 
 func (q *Query) newFunctions(ctx context.Context, vars defaults) *functions {
 	f := &functions{

@@ -6,11 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 )
 
-// StoresRunAnalytics implements physical.Stores.
-func (w *world) StoresRunAnalytics() bool { return w.vars["old stores"] == "" }
+// StoresSupport implements physical.Stores.
+func (w *world) StoresSupport(feature.Feature) bool { return w.vars["old stores"] == "" }
 
 // No plan sends an analytical aggregate to the stores while one of them runs an earlier release.
 func TestAnalyticalAggregatesAvoidOldStores(t *testing.T) {

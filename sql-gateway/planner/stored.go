@@ -15,10 +15,10 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// StoresRunAnalytics implements physical.Stores. A plan that was made during an upgrade is not cached.
-func (v recordingVars) StoresRunAnalytics() bool {
+// StoresSupport implements physical.Stores. A plan that was made during an upgrade is not cached.
+func (v recordingVars) StoresSupport(needed feature.Feature) bool {
 	stores, ok := v.Vars.(physical.Stores)
-	supported := ok && stores.StoresRunAnalytics()
+	supported := ok && stores.StoresSupport(needed)
 	v.deps.singleUse = v.deps.singleUse || !supported
 	return supported
 }

@@ -27,9 +27,9 @@ var (
 	_ physical.Stores     = functions{}
 )
 
-// StoresRunAnalytics implements physical.Stores.
-func (f functions) StoresRunAnalytics() bool {
-	return f.e.s.gw.Client.Features().Active(feature.StoreFunctions)
+// StoresSupport implements physical.Stores.
+func (f functions) StoresSupport(needed feature.Feature) bool {
+	return f.e.s.gw.Client.Features().Active(needed)
 }
 
 // RequireSpatial implements scalar.SpatialGate.

@@ -73,6 +73,7 @@ func TestExchangedJoins(t *testing.T) {
 	t.Run("keys of all types", func(t *testing.T) { testExchangedKeys(t, conn) })
 	t.Run("groups", func(t *testing.T) { testExchangedGroups(t, conn) })
 	t.Run("windows, sorts and percentiles", func(t *testing.T) { testAnalyticalStages(t, conn) })
+	t.Run("GROUP_CONCAT", func(t *testing.T) { testExchangedConcat(t, c, conn) })
 	t.Run("own writes", func(t *testing.T) { testExchangeOwnWrites(t, conn) })
 	t.Run("stages", func(t *testing.T) { testExchangeStages(t, c, conn) })
 	t.Run("cluster version 0.3", func(t *testing.T) { testExchangeFeatures(t, c) })

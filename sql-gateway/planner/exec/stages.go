@@ -197,8 +197,12 @@ func (o *opener) stageRequest(r *physical.Reader) (*ReadRequest, error) {
 	if err != nil {
 		return nil, err
 	}
+	executor.SetConcatLimit(list, o.env.Expr)
 	req := &ReadRequest{DAG: o.dagRequest(list, placesOf(r.Cols, r.Child)), Fields: r.Types(), Stats: o.stats.reader(r), Warn: o.warn}
 	req.DAG.Flags |= executor.FlagWholePlans
+	if w := o.env.Expr.Warnings; w != nil && w.Limit > 0 { // a task may have a warning for each of its groups
+		req.DAG.MaxWarningCount = new(uint64(w.Limit))
+	}
 	for _, j := range slices.Backward(r.Joins()) {
 		req.Given = append(req.Given, o.received[j])
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -35,16 +36,20 @@ func (pl *Planner) aggregation(n *logical.Aggregate) (Node, error) {
 
 // Stores describes what the stores of the cluster support. The Vars of a statement may implement it.
 type Stores interface {
-	// StoresRunAnalytics reports whether all stores have the aggregate functions of agg.IsAnalytical.
-	StoresRunAnalytics() bool
+	// StoresSupport reports whether all stores have a feature.
+	StoresSupport(feature.Feature) bool
+}
+
+func (pl *Planner) storesSupport(f feature.Feature) bool {
+	stores, ok := pl.Ctx.Vars.(Stores)
+	return ok && stores.StoresSupport(f)
 }
 
 // shape is n.Shape, except that a function cannot be split while a store of an earlier release lacks it.
 func (pl *Planner) shape(n *logical.Aggregate) (distinct, split bool) {
 	distinct, split = n.Shape()
 	if split && slices.ContainsFunc(n.Aggs, func(f *logical.AggFunc) bool { return agg.IsAnalytical(f.Tp) }) {
-		stores, ok := pl.Ctx.Vars.(Stores)
-		split = ok && stores.StoresRunAnalytics()
+		split = pl.storesSupport(feature.StoreFunctions)
 	}
 	return distinct, split
 }

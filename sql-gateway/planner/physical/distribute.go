@@ -71,7 +71,7 @@ func (pl *Planner) hasCandidate(p Node) bool {
 			return true
 		}
 	case *Aggregate:
-		if len(p.Keys) > 0 || p.hasExactPercentile() {
+		if len(p.Keys) > 0 || p.isHolistic() {
 			return true
 		}
 	case *Sort:

@@ -69,7 +69,7 @@ func (p *Reader) IsAnalyticalStage() bool {
 				return true
 			}
 		case *Aggregate:
-			if op.Mode == tipb.AggFunctionMode_Partial2Mode || op.hasExactPercentile() {
+			if op.Mode == tipb.AggFunctionMode_Partial2Mode || op.isHolistic() {
 				return true
 			}
 		}

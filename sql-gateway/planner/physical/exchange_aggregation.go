@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -37,8 +38,8 @@ func (d *distributor) aggregate(p *Aggregate, want demand) (a alternatives) {
 	if in.gateway != nil {
 		a.gateway = in.gateway.then(d.cluster.Aggregation(in.gatewayRows(p.Child), p.Rows), attach)
 	}
-	if p.hasExactPercentile() {
-		d.offerPercentiles(&a, p, in, needs, attach)
+	if p.isHolistic() {
+		d.offerHolistic(&a, p, in, needs, attach)
 		return a
 	}
 	distinct, known := d.shape(n)
@@ -68,22 +69,27 @@ func (d *distributor) aggregate(p *Aggregate, want demand) (a alternatives) {
 	return a
 }
 
-func isExactPercentile(f *logical.AggFunc) bool {
-	return f.Tp == agg.TypePercentileCont || f.Tp == agg.TypePercentileDisc
+// isHolistic reports whether f has no partial state that is smaller than its input.
+func isHolistic(f *logical.AggFunc) bool {
+	return f.Tp == agg.TypePercentileCont || f.Tp == agg.TypePercentileDisc || f.Tp == tipb.ExprType_GroupConcat
 }
 
-func (p *Aggregate) hasExactPercentile() bool {
-	return slices.ContainsFunc(p.Aggs, func(f *AggFunc) bool { return isExactPercentile(f.AggFunc) })
+func (p *Aggregate) isHolistic() bool {
+	return slices.ContainsFunc(p.Aggs, func(f *AggFunc) bool { return isHolistic(f.AggFunc) })
 }
 
-// offerPercentiles offers an aggregation with exact percentiles in a stage (rule exchange_percentile). These have no partial state
-// that is smaller than their input, so all rows are exchanged. Without keys, they go to a single task.
+// offerHolistic offers an aggregation with exact percentiles or GROUP_CONCAT in a stage (rule exchange_percentile). All rows are
+// exchanged. Without keys, they go to a single task.
 //
 //	Aggregate[k; MEDIAN(x)](Reader(t))  =>  Reader(Aggregate[k; MEDIAN(x)](Exchange[k](Reader(t))))
-func (d *distributor) offerPercentiles(a *alternatives, p *Aggregate, in alternatives, needs demand, attach func(Node) Node) {
+//
+// An input that has an order is never in the stores, so a GROUP_CONCAT without ORDER BY keeps that of a subquery.
+func (d *distributor) offerHolistic(a *alternatives, p *Aggregate, in alternatives, needs demand, attach func(Node) Node) {
 	others, exprs := p.logical()
-	others.Aggs = slices.DeleteFunc(others.Aggs, isExactPercentile)
-	if _, known := d.shape(others); !known || !d.pushable(exprs) || !d.Enabled(optimization.ExchangePercentile) {
+	concatenates := slices.ContainsFunc(others.Aggs, func(f *logical.AggFunc) bool { return f.Tp == tipb.ExprType_GroupConcat })
+	others.Aggs = slices.DeleteFunc(others.Aggs, isHolistic)
+	if _, known := d.shape(others); !known || !d.pushable(exprs) || !d.Enabled(optimization.ExchangePercentile) ||
+		concatenates && !d.storesSupport(feature.ExchangeConcat) { // earlier releases would ignore group_concat_max_len
 		return
 	}
 	for _, s := range in.inStores() {
