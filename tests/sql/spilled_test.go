@@ -34,4 +34,5 @@ func testSpilledBytes(t *testing.T, conn *sql.Conn) {
 	answers(t, conn, "SET scree_disabled_optimizations = '', tidb_mem_quota_query = DEFAULT", nil)
 	awaitPlan(t, conn, "EXPLAIN ANALYZE SELECT id, s, w, d, t FROM l ORDER BY s, w, id",
 		`(?m)Sort\S*\t\S+\t5000\tcop\[scree\]\t.* KB$`)
+	awaitPlan(t, conn, "EXPLAIN ANALYZE FORMAT=TREE SELECT id, s, w, d, t FROM l ORDER BY s, w, id", `Sort.* \(spilled \S+ KB\)`)
 }

@@ -117,6 +117,9 @@ func (n *ExplainNode) write(b *strings.Builder, indent string) {
 	if n.ActualRows != nil {
 		fmt.Fprintf(b, " (actual rows=%d, estimate off by %.4g times, %s)", *n.ActualRows, n.EstimateOff, n.Execution)
 	}
+	if n.Disk != "" {
+		fmt.Fprintf(b, " (spilled %s)", n.Disk)
+	}
 	b.WriteByte('\n')
 	for _, in := range n.Inputs {
 		in.write(b, indent+"    ")
