@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -38,21 +37,22 @@ type aggregation struct {
 	ready  bool
 	cuts   *boundaryGroups // nil: nobody asks which groups are whole
 
-	order      *keyOrder    // nil: groups may come again at any time
-	gain       *aggBypass   // nil: all rows are grouped
-	flushed    bool         // the table was put out before the input's end
-	trial      *groupSample // whether the groups are many enough to spread them; nil: that is decided
-	spread     *partitionedAgg
-	output     *partitionedOutput // of the groups that were spread; nil: there are none
-	singletons *singletonBypass   // nil: all groups are in tables
-	frozen     *frozenGroups
-	overflows  []*overflow
-	parts      *partitions  // of the groups being read; nil: all fit so far
-	pending    []part       // to be merged
-	mergers    *workerPool  // that merge the pending files; nil: this goroutine does
-	isWorker   bool         // this is a job of another aggregation's mergers
-	sharer     *groupSharer // nil: no rows went to SharedGroups
-	sharing    sharingSample
+	// desc is nil for an aggregation whose rows are pushed into it. mayBeParallel holds until it is decided that parallel stays nil.
+	desc                          *tipb.Aggregation
+	mayBeParallel, acceptsMorsels bool
+	inputRows                     int
+	trial                         *groupSample // the rows that wait for that decision; may be nil
+	parallel                      *parallelAggregation
+
+	order     *keyOrder  // nil: groups may come again at any time
+	gain      *aggBypass // nil: all rows are grouped
+	flushed   bool       // the table was put out before the input's end
+	frozen    *frozenGroups
+	overflows []*overflow
+	parts     *partitions  // of the groups being read; nil: all fit so far
+	pending   []part       // to be merged
+	sharer    *groupSharer // nil: no rows went to SharedGroups
+	sharing   sharingSample
 	// tableRows counts the input rows since the last spill, and passRows those that are still to bypass the table.
 	tableRows, passRows int
 	usage               optimization.Usage
@@ -70,32 +70,58 @@ func newAggregation(e *tipb.Executor, inputs []Operator, env *Env) (Operator, er
 	if err != nil {
 		return nil, err
 	}
-	a := &aggregation{in: inputs[0], eval: eval, plan: plan}
+	a := &aggregation{in: inputs[0], eval: eval, plan: plan, desc: e.Aggregation}
 	return a, a.reset(env)
 }
 
+// newPushedAggregation returns an aggregation without an input. Its owner calls add and finish, and then Next.
+func newPushedAggregation(plan *groupPlan) (*aggregation, error) {
+	a := &aggregation{in: NewValues(nil), plan: plan, ready: true, account: newAccount(plan.env)}
+	return a, a.startTable()
+}
+
 // reset prepares a new or closed aggregation for its input.
-func (a *aggregation) reset(env *Env) (err error) {
-	eval, plan, state := a.eval, a.plan, a.state
-	*a = aggregation{in: a.in, eval: eval, plan: plan, order: newKeyOrder(plan), gain: newAggBypass(plan), account: newAccount(env)}
+func (a *aggregation) reset(env *Env) error {
+	plan := a.plan
+	*a = aggregation{in: a.in, eval: a.eval, plan: plan, state: a.state, desc: a.desc,
+		order: newKeyOrder(plan), gain: newAggBypass(plan), account: newAccount(env)}
+	a.eval.source = batchSource{}
+	a.allowParallel(env)
+	return a.startTable()
+}
+
+// startTable makes an empty table, and decides how it would spill.
+func (a *aggregation) startTable() (err error) {
+	plan := a.plan
 	if a.table, err = plan.newTable(); err != nil {
 		return err
 	}
-	eval.runs = agg.Runs{}
-	a.inRuns, eval.grouper = a.table.supportsRuns() && env.Expr.Enabled(optimization.RunAggregation), a.table.grouper
+	if a.eval != nil {
+		a.eval.runs, a.eval.grouper = agg.Runs{}, a.table.grouper
+		a.inRuns = a.table.supportsRuns() && plan.env.Expr.Enabled(optimization.RunAggregation)
+	}
 	switch {
 	case plan.groupBy == 0 && len(a.table.divisible()) == 0:
 		a.dir = nil
-	case a.dir != nil && plan.groupBy > 0 && plan.spillsState():
-		if a.state = state; state == nil {
-			a.state, err = plan.overState()
-		}
+	case a.dir == nil || plan.groupBy == 0 || !plan.spillsState():
+		a.state = nil
+	case a.state == nil:
+		a.state = plan.overState()
 	}
-	parallel := env.runsPipelines(optimization.ParallelAggregation)
-	if parallel && plan.partitionable() && env.Memory.Share(spillShare, aggSampleBytes) >= aggSampleBytesMin {
-		a.trial = &groupSample{workers: env.Parallel.Width()}
+	return nil
+}
+
+// AcceptMorsels is called by the function of that name.
+func (a *aggregation) AcceptMorsels() { a.acceptsMorsels = true }
+
+// Lasting implements Lasting.
+func (a *aggregation) Lasting() bool { return a.parallel != nil }
+
+func (a *aggregation) memoryMax() int64 {
+	if a.parallel != nil {
+		return max(a.peak, a.parallel.peak())
 	}
-	return err
+	return a.peak
 }
 
 func (a *aggregation) Fields() []*tipb.FieldType { return a.plan.fields }
@@ -103,10 +129,7 @@ func (a *aggregation) Fields() []*tipb.FieldType { return a.plan.fields }
 func (a *aggregation) Close() error {
 	a.account.close()
 	a.sharer.close()
-	a.spread.stop()
-	a.output.stop()
-	a.mergers.stop()
-	err := errors.Join(a.in.Close(), a.parts.abort(), removeAll(a.pending))
+	err := errors.Join(a.parallel.close(), a.in.Close(), a.parts.abort(), removeAll(a.pending))
 	for _, o := range a.overflows {
 		err = errors.Join(err, o.close())
 	}
@@ -120,16 +143,10 @@ func (a *aggregation) Next(ctx context.Context) (Batch, error) {
 		}
 		a.ready = true
 	}
-	if b, err := a.nextSingletons(ctx); !errors.Is(err, io.EOF) {
-		return b, err
-	}
-	if b, err := a.output.next(ctx); !errors.Is(err, io.EOF) {
-		return b, err
+	if a.parallel != nil {
+		return a.parallel.next(ctx)
 	}
 	for a.next >= a.table.count {
-		if a.mergers != nil {
-			return a.mergers.nextBatch(ctx)
-		}
 		if t := a.sharer.nextTable(); t != nil {
 			a.table, a.next = t, 0
 			continue
@@ -143,7 +160,7 @@ func (a *aggregation) Next(ctx context.Context) (Batch, error) {
 		if len(a.pending) == 0 {
 			return Batch{}, io.EOF
 		}
-		if err := a.mergeNext(ctx); err != nil {
+		if err := a.mergePart(ctx); err != nil {
 			return Batch{}, err
 		}
 	}
@@ -153,53 +170,61 @@ func (a *aggregation) Next(ctx context.Context) (Batch, error) {
 }
 
 func (a *aggregation) consume(ctx context.Context) error {
-	for {
+	if a.mayBeParallel && a.inputRows == 0 && a.plan.isDivisible() && a.eval.isParallel() {
+		AcceptMorsels(a.in)
+	}
+	for a.parallel == nil {
 		b, err := a.eval.next(ctx)
 		if err == io.EOF {
 			a.sharer.leave()
-			return errors.Join(a.endSample(ctx, false), a.reviewSingletons(ctx, false), a.finishPartitioned(), a.finish(ctx, 0))
+			return errors.Join(a.endSample(ctx), a.finish(ctx, 0))
 		}
-		if err != nil {
-			return err
-		}
-		if ok, err := a.addRuns(ctx, b); ok || err != nil {
-			if err != nil {
+		if a.mayBeParallel && AsMorsels(err) != nil {
+			a.eval.source.err = err
+			if err := a.startParallel(ctx); err != nil {
 				return err
 			}
-			continue
+			break
 		}
-		if a.trial != nil && a.trial.rows == 0 && a.eval.hasPickedKeys(b) {
-			a.trial = nil // one goroutine numbers rows of tables faster than several do strings
-		}
-		cols, err := a.eval.dense(b, a.isSerial())
 		if err != nil {
 			return err
 		}
-		switch {
-		case a.sharer.isMember():
-			if err := a.addShared(cols, b.Len()); err != nil || a.flushed {
+		a.inputRows += b.Len()
+		if err := a.addBatch(ctx, b); err != nil || a.flushed {
+			return err
+		}
+		if a.mayBeParallel && a.trial == nil && a.inputRows >= sampleThreshold(a.plan.env.Expr) {
+			if err := a.startParallel(ctx); err != nil {
 				return err
 			}
-			continue
-		case a.singletons != nil:
-			err = a.addSingletons(ctx, Batch{Cols: slices.Clone(cols), Rows: b.Len()}, a.eval.isStable(b))
-		case a.trial != nil:
-			err = a.addSample(ctx, cols, b.Len())
-		default:
-			err = a.addGrouped(ctx, cols, b.Len())
-		}
-		if err != nil {
-			return err
-		}
-		flushes := a.shouldFlush(cols)
-		if a.flushed = a.shouldBypass(b.Len(), flushes) || flushes; a.flushed {
-			a.usage.Record(optimization.PartialAggregationBypass)
-			return nil
-		}
-		if err := a.adaptPartial(cols, b.Len()); err != nil {
-			return err
 		}
 	}
+	return a.parallel.consume(ctx)
+}
+
+// addBatch aggregates a batch of the input. It sets flushed if the table is to be returned now.
+func (a *aggregation) addBatch(ctx context.Context, b Batch) error {
+	if ok, err := a.addRuns(ctx, b); ok || err != nil {
+		return err
+	}
+	cols, err := a.eval.dense(b, a.isSerial())
+	switch {
+	case err != nil:
+		return err
+	case a.sharer.isMember():
+		return a.addShared(cols, b.Len())
+	case a.trial != nil:
+		return a.addSample(ctx, cols, b.Len())
+	}
+	if err := a.addGrouped(ctx, cols, b.Len()); err != nil || a.parallel != nil {
+		return err
+	}
+	flushes := a.shouldFlush(cols)
+	if a.flushed = a.shouldBypass(b.Len(), flushes) || flushes; a.flushed {
+		a.usage.Record(optimization.PartialAggregationBypass)
+		return nil
+	}
+	return a.adaptPartial(cols, b.Len())
 }
 
 // adaptPartial chooses how a partial aggregation groups the rows that follow cols.
@@ -216,17 +241,15 @@ func (a *aggregation) adaptPartial(cols []arrow.Array, rows int) error {
 
 // isSerial reports whether all input rows go straight to the table.
 func (a *aggregation) isSerial() bool {
-	return a.trial == nil && a.spread == nil && a.singletons == nil && a.frozen == nil && a.passRows <= 0 && !a.sharer.isMember()
+	return a.trial == nil && a.frozen == nil && a.passRows <= 0 && !a.sharer.isMember()
 }
 
-// addGrouped adds dense input rows to the partitions' tables, or to the only table. A spill changes from the former to the latter.
+// addGrouped adds dense input rows to the table, unless they are to bypass it after a spill.
 func (a *aggregation) addGrouped(ctx context.Context, cols []arrow.Array, rows int) error {
 	if a.passRows > 0 {
 		return a.passToFiles(cols, rows)
 	}
-	if a.tableRows += rows; a.spread != nil {
-		return a.addPartitioned(ctx, cols, rows)
-	}
+	a.tableRows += rows
 	return a.add(ctx, cols, rows, 0)
 }
 
@@ -251,7 +274,7 @@ func (a *aggregation) add(ctx context.Context, cols []arrow.Array, rows, depth i
 }
 
 func (a *aggregation) bytes() int64 {
-	n := a.table.bytes() + a.spread.bytes() + a.singletons.bytes() + a.parts.bytes() + a.frozen.bytes() + a.sharing.bytes
+	n := a.table.bytes() + a.parts.bytes() + a.frozen.bytes() + a.sharing.bytes
 	for _, o := range a.overflows {
 		n += o.parts.bytes()
 	}
@@ -262,6 +285,8 @@ func (a *aggregation) bytes() int64 {
 func (a *aggregation) relieve(ctx context.Context, depth int) error {
 	a.cuts.invalidate()
 	switch {
+	case a.mayBeParallel:
+		return a.startParallel(ctx)
 	case a.state != nil && depth < maxSplits:
 		if !a.ready {
 			a.noteSpill(a.table.count)
@@ -342,14 +367,6 @@ func removeAll(parts []part) error {
 		errs = append(errs, p.run.Remove())
 	}
 	return errors.Join(errs...)
-}
-
-// mergeNext starts workers for the pending files, or merges one of them.
-func (a *aggregation) mergeNext(ctx context.Context) error {
-	if workers := a.mergeWorkers(); workers > 1 {
-		return a.startMergers(ctx, workers)
-	}
-	return a.mergePart(ctx)
 }
 
 // mergePart fills the table with the groups of the last file pending.

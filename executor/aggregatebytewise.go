@@ -30,7 +30,7 @@ const (
 // are flushed early, which are too short-lived to gain from that.
 func (a *aggregation) maySplitGroups() bool {
 	return a.cuts == nil && a.order == nil && a.parts == nil && a.isSerial() &&
-		a.plan.allowsDuplicateGroups() && a.plan.partitionable()
+		a.plan.allowsDuplicateGroups() && a.plan.hasSimpleStates()
 }
 
 func isCollated(ft *tipb.FieldType) bool {

@@ -1,14 +1,16 @@
 package executor
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"io"
+	"math"
 	"math/bits"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
@@ -16,113 +18,93 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// partitionedAgg implements partitioned parallel hash aggregation (optimization.ParallelAggregation).
+// parallelAggregation continues an aggregation of a large input with several workers (optimization.ParallelAggregation).
 //
-//	input -> hash of the keys -> one table per partition, filled by workers -> partitionedOutput
+//	workers -> local tables, if they reduce the rows ---------------------> states -> radixAggregation by key -> groups
+//	        -> radixAggregation by DISTINCT arguments, for each list of them ^
+//	or
+//	workers -> rows -> radixAggregation by key -> groups
 //
-// Precondition: the plan is partitionable, and a groupSample has found many groups. The number of partitions is fixed, so the
-// output order does not depend on the number of workers.
+// The second form keeps the order of each group's rows, and suits all functions. See groupPlan.divide for the first.
 //
-// The operator's goroutine owns the struct and calls all methods but runWorker. The table of partition i belongs to worker i %
-// len(queues) until stop returns. A partitionRows buffer has one owner at a time: it moves from a partition's stage through a queue
-// to a worker, and back through free. Only err and aggPartition.bytes are shared, and they are atomic.
-type partitionedAgg struct {
-	hasher *agg.Hasher
-	parts  [aggPartitions]aggPartition
-	queues []chan *partitionRows // one per worker
-	free   chan *partitionRows
-	done   sync.WaitGroup
+// The statement's goroutine owns the struct. Each worker has a groupSink, which shares only the radix aggregations and unreduced.
+type parallelAggregation struct {
+	of       *aggregation
+	division *groupDivision // nil for the second form
+	final    *radixAggregation
+	distinct []*radixAggregation // for each of division.distinct
+	sinks    []*groupSink        // the first is that of the statement's goroutine
+	// unreduced is set once a local table has had nearly as many groups as rows, and unique if hardly any key has repeated.
+	unreduced, unique atomic.Bool
 
-	buf  []uint64
-	rows [aggPartitions][]int32
+	singles   *singletonBypass // nil if it was never tried
+	bypassing bool             // the sinks add their rows to singles
 
-	ended bool
-	err   atomic.Pointer[error] // the first error of a worker
+	output parallelOutput
+	ended  bool // output has begun with the groups of final
 }
 
-const (
-	aggPartitions   = 8
-	aggDispatchRows = column.BatchSize // rows sent to a worker at a time
-	// aggSampleRows is the sample size. Partitioning pays off if the sample has at least one group per aggSampleRatio rows.
-	aggSampleRows  = 32 << 10
-	aggSampleRatio = 8
-	aggSampleBytes = 16 << 20
-	// aggSampleBytesMin is the smallest memory allowance that permits a sample, which is not charged to the query. Below it, the
-	// aggregation stays serial, so that spilling starts before the limit is exceeded.
-	aggSampleBytesMin = 4 << 20
-)
-
-// aggPartition holds the table of one partition and the rows that have not been sent to its worker yet.
-type aggPartition struct {
-	table *groupTable
-	stage *partitionRows
-	bytes atomic.Int64 // size of table
-}
-
-// partitionRows is a buffer of rows that belong to one partition.
-type partitionRows struct {
-	part int
-	cols []*column.Builder
-}
-
-// groupSample buffers the first rows of an aggregation until it can estimate the number of groups.
+// groupSample holds the first rows of an aggregation, until it is known how they are best aggregated.
 type groupSample struct {
-	workers int
 	batches []Batch
 	rows    int
 	bytes   int64
+	groups  int // an estimate, once the sample is complete
 }
 
-// partitionable reports whether the plan can run as a partitionedAgg. It needs GROUP BY and mergeable functions whose updates touch
-// no state that is shared between goroutines.
-func (p *groupPlan) partitionable() bool {
-	return p.groupBy > 0 && p.mergeable() && !slices.ContainsFunc(p.funcs, func(fn funcPlan) bool {
-		switch fn.f.Tp {
-		case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg, tipb.ExprType_Min, tipb.ExprType_Max, tipb.ExprType_First:
-			return false
-		case agg.TypePercentileCont, agg.TypePercentileDisc, tipb.ExprType_VarPop, tipb.ExprType_VarSamp, tipb.ExprType_StddevPop,
-			tipb.ExprType_StddevSamp:
-			return p.env.Partial // a partial aggregation could split their groups, which changes the digits of a variance
-		}
-		return true
-	})
+func (t *groupSample) hasManyGroups() bool {
+	return t != nil && t.groups > 1 && t.groups >= t.rows/aggSampleRatio
 }
 
-// addSample buffers rows, and ends the sample once it has enough rows or reaches its memory limit.
+const (
+	// A sample ends at aggSampleRows rows or aggSampleBytes bytes. Its groups are many if there is one for aggSampleRatio rows.
+	aggSampleRows  = 32 << 10
+	aggSampleBytes = 16 << 20
+	aggSampleRatio = 8
+	// parallelMemoryMin is the memory of a query below which its aggregations are serial.
+	parallelMemoryMin = 16 << 20
+)
+
+func sampleThreshold(x *expr.Context) int {
+	return expr.Threshold(x, aggSampleRows, 2*loweredBatchRows)
+}
+
+// allowParallel lets a new aggregation become parallel, if its environment and its functions permit.
+func (a *aggregation) allowParallel(env *Env) {
+	least := expr.Threshold[int64](env.Expr, parallelMemoryMin, 1)
+	if !env.runsPipelines(optimization.ParallelAggregation) || env.Memory.Share(1, least) < least || !a.plan.isPartitionable() {
+		return
+	}
+	if a.mayBeParallel = true; !a.plan.isSplittable() {
+		a.trial = new(groupSample)
+	}
+}
+
+// addSample buffers rows, and ends the sample once it is complete.
 func (a *aggregation) addSample(ctx context.Context, cols []arrow.Array, rows int) error {
 	t := a.trial
 	own := column.Compact(Batch{Cols: cols, Rows: rows})
 	t.batches, t.rows, t.bytes = append(t.batches, own), t.rows+rows, t.bytes+column.Size(own)
-	withinLimit := t.bytes < a.memory.Share(spillShare, aggSampleBytes)
-	if t.rows < expr.Threshold(a.plan.env.Expr, aggSampleRows, 2*loweredBatchRows) && withinLimit {
+	if t.rows < sampleThreshold(a.plan.env.Expr) && t.bytes < a.memory.Share(spillShare, aggSampleBytes) {
 		return nil
 	}
-	return a.endSample(ctx, withinLimit)
+	groups, err := t.estimateGroups(a.plan)
+	if err != nil {
+		return err
+	}
+	if t.groups = groups; t.hasManyGroups() || a.plan.isDivisible() || slices.ContainsFunc(a.plan.funcs, isCostly) {
+		return a.startParallel(ctx)
+	}
+	return a.endSample(ctx)
 }
 
-// endSample aggregates the buffered rows. If mayPartition is set and they have many groups, it switches to partitioned aggregation
-// or to a singletonBypass.
-func (a *aggregation) endSample(ctx context.Context, mayPartition bool) error {
+// endSample aggregates the buffered rows, if there are any, and leaves the aggregation serial.
+func (a *aggregation) endSample(ctx context.Context) error {
 	t := a.trial
-	if a.trial = nil; t == nil {
+	if t == nil {
 		return nil
 	}
-	if mayPartition {
-		hasher, err := agg.NewHasher(a.plan.bytewiseKeys()) // spellings hardly change an estimate
-		if err != nil {
-			return err
-		}
-		groups := t.estimateGroups(hasher, a.plan)
-		switch unique := 100*groups >= singletonPercent*t.rows; {
-		case groups < t.rows/aggSampleRatio, unique && a.gain != nil: // aggBypass needs no buffer
-		case unique && a.plan.env.Expr.Enabled(optimization.SingletonBypass):
-			return a.startSingletons(ctx, t)
-		default:
-			if err := a.startPartitions(t.workers); err != nil {
-				return err
-			}
-		}
-	}
+	a.trial, a.mayBeParallel = nil, false
 	for _, b := range t.batches {
 		if err := a.addGrouped(ctx, b.Cols, b.Rows); err != nil {
 			return err
@@ -131,15 +113,14 @@ func (a *aggregation) endSample(ctx context.Context, mayPartition bool) error {
 	return nil
 }
 
-func (a *aggregation) startPartitions(workers int) (err error) {
-	optimization.ParallelAggregation.Applied()
-	a.spread, err = newPartitionedAgg(a.plan, workers)
-	return err
-}
-
-// estimateGroups estimates the number of distinct keys by counting the occupied slots in a bitmap of their hashes.
-func (t *groupSample) estimateGroups(h *agg.Hasher, p *groupPlan) (n int) {
-	var slots [8 * aggSampleRows / 64]uint64
+// estimateGroups estimates the number of distinct keys from the occupied slots in a bitmap of their hashes.
+func (t *groupSample) estimateGroups(p *groupPlan) (int, error) {
+	h, err := agg.NewHasher(p.bytewiseKeys()) // spellings hardly change an estimate
+	if err != nil {
+		return 0, err
+	}
+	const size = 8 * aggSampleRows
+	var slots [size / 64]uint64
 	var hashes []uint64
 	for _, b := range t.batches {
 		hashes = h.Hash(b.Cols[p.keysAt:][:p.groupBy], b.Rows, hashes)
@@ -147,181 +128,220 @@ func (t *groupSample) estimateGroups(h *agg.Hasher, p *groupPlan) (n int) {
 			slots[k/64%uint64(len(slots))] |= 1 << (k % 64)
 		}
 	}
+	occupied := 0
 	for _, slotBits := range slots {
-		n += bits.OnesCount64(slotBits)
+		occupied += bits.OnesCount64(slotBits)
 	}
-	return n
+	return int(-size * math.Log1p(-float64(min(occupied, size-1))/size)), nil
 }
 
-func newPartitionedAgg(p *groupPlan, workers int) (s *partitionedAgg, err error) {
-	s = &partitionedAgg{free: make(chan *partitionRows, 4*aggPartitions)}
-	if s.hasher, err = agg.NewLocalHasher(p.keys(), p.env.Expr); err != nil {
-		return nil, err
-	}
-	for i := range s.parts {
-		if s.parts[i].table, err = p.newTable(); err != nil {
-			return nil, err
+// startParallel hands the table or the sample to a parallelAggregation.
+func (a *aggregation) startParallel(ctx context.Context) error {
+	optimization.ParallelAggregation.Applied()
+	p := &parallelAggregation{of: a, output: parallelOutput{accepted: a.acceptsMorsels}}
+	if a.plan.isDivisible() && !a.trial.hasManyGroups() {
+		p.division = a.plan.divide()
+		state := a.plan.overState()
+		p.final = newRadixAggregation(state, state.keyColumns())
+		for _, part := range p.division.distinct {
+			p.distinct = append(p.distinct, newRadixAggregation(part.plan, part.plan.funcs[0].args))
 		}
-		s.parts[i].stage = newPartitionRows(p, i)
+	} else {
+		p.final = newRadixAggregation(a.plan, a.plan.keyColumns())
 	}
-	for range cap(s.free) {
-		s.free <- newPartitionRows(p, 0)
-	}
-	for range min(workers, aggPartitions) {
-		queue := make(chan *partitionRows, cap(s.free))
-		s.queues = append(s.queues, queue)
-		s.done.Go(func() { s.runWorker(queue) })
-	}
-	return s, nil
-}
-
-func newPartitionRows(p *groupPlan, part int) *partitionRows {
-	r := &partitionRows{part: part}
-	for _, ft := range p.types {
-		r.cols = append(r.cols, column.NewBuilder(ft, 0))
-	}
-	return r
-}
-
-// runWorker aggregates the buffers of a queue into their partitions' tables. After an error it only recycles them.
-func (s *partitionedAgg) runWorker(queue <-chan *partitionRows) {
-	for r := range queue {
-		p := &s.parts[r.part]
-		if s.err.Load() == nil {
-			if err := Guarded(func() error { return p.table.add(arrays(r.cols), r.cols[0].Len()) }); err != nil {
-				s.err.CompareAndSwap(nil, &err)
-			}
-			p.bytes.Store(p.table.bytes())
-		}
-		for _, b := range r.cols {
-			b.Reset()
-		}
-		s.free <- r
-	}
-}
-
-// add distributes dense rows among the partitions.
-func (s *partitionedAgg) add(plan *groupPlan, cols []arrow.Array, rows int) error {
-	s.buf = s.hasher.Hash(cols[plan.keysAt:][:plan.groupBy], rows, s.buf)
-	for i := range s.rows {
-		s.rows[i] = s.rows[i][:0]
-	}
-	for i, h := range s.buf {
-		at := h >> 61 // the top 3 bits select one of the 8 partitions
-		s.rows[at] = append(s.rows[at], int32(i))
-	}
-	for i, list := range s.rows {
-		if len(list) == 0 {
-			continue
-		}
-		p := &s.parts[i]
-		for c, b := range p.stage.cols {
-			if err := appendBounded(b, cols[c], list); err != nil {
-				return err
-			}
-		}
-		if p.stage.cols[0].Len() >= expr.Threshold(plan.env.Expr, aggDispatchRows, 4) {
-			s.dispatch(i)
-		}
-	}
-	return s.firstError()
-}
-
-// dispatch sends the staged rows of a partition to its worker. It blocks until a free buffer is available.
-func (s *partitionedAgg) dispatch(part int) {
-	p := &s.parts[part]
-	s.queues[part%len(s.queues)] <- p.stage
-	p.stage = <-s.free
-	p.stage.part = part
-}
-
-func (s *partitionedAgg) bytes() (n int64) {
-	if s == nil {
-		return 0
-	}
-	for i := range s.parts {
-		n += s.parts[i].bytes.Load()
-		for _, b := range s.parts[i].stage.cols {
-			n += b.Bytes()
-		}
-	}
-	return n
-}
-
-// finishPartitioned ends the input of a partitioned aggregation, if there is one, and starts its output.
-func (a *aggregation) finishPartitioned() error {
-	if a.spread == nil {
-		return nil
-	}
-	tables := a.spread.finish()
-	if err := a.spread.firstError(); err != nil {
+	sample := a.trial
+	a.parallel, a.trial, a.mayBeParallel = p, nil, false
+	own, err := p.newSink(nil, a.eval, a.plan)
+	if err != nil {
 		return err
 	}
-	a.output = newPartitionedOutput(tables, len(a.spread.queues))
-	return nil
-}
-
-// finish waits until all rows are aggregated and returns the tables. It is idempotent.
-func (s *partitionedAgg) finish() (tables []*groupTable) {
-	if !s.ended {
-		for i := range s.parts {
-			if s.parts[i].stage.cols[0].Len() > 0 {
-				s.dispatch(i)
-			}
-		}
+	if sample == nil {
+		own.local.table, own.rows, a.table = a.table, a.inputRows, new(groupTable)
+		a.eval.grouper = own.local.table.grouper
+		return cmp.Or(a.set(0), own.review(ctx), p.relieve(ctx))
 	}
-	s.stop()
-	for i := range s.parts {
-		tables = append(tables, s.parts[i].table)
-	}
-	return tables
-}
-
-// stop closes the queues and waits for the workers.
-func (s *partitionedAgg) stop() {
-	if s == nil || s.ended {
-		return
-	}
-	s.ended = true
-	for _, queue := range s.queues {
-		close(queue)
-	}
-	s.done.Wait()
-}
-
-// firstError returns the first error of a worker, or nil.
-func (s *partitionedAgg) firstError() error {
-	if s == nil {
-		return nil
-	}
-	if err := s.err.Load(); err != nil {
-		return *err
-	}
-	return nil
-}
-
-// addPartitioned aggregates dense rows in parallel. If memory runs low, it spills all groups, and the aggregation continues
-// serially with one table.
-func (a *aggregation) addPartitioned(ctx context.Context, cols []arrow.Array, rows int) error {
-	if err := a.spread.add(a.plan, cols, rows); err != nil {
-		return err
-	}
-	tight, err := a.resize(a.bytes())
-	if !tight {
-		return err
-	}
-	tables := a.spread.finish()
-	if err := a.spread.firstError(); err != nil {
-		return err
-	}
-	a.spread = nil
-	groups := 0
-	for _, t := range tables {
-		a.table, groups = t, groups+t.count
-		if err := a.split(ctx, 0); err != nil {
+	p.unique.Store(100*sample.groups >= singletonPercent*sample.rows)
+	for _, b := range sample.batches {
+		if err := own.addDense(ctx, b.Cols, b.Rows, -1); err != nil {
 			return err
 		}
 	}
-	a.noteSpill(groups)
+	return p.relieve(ctx)
+}
+
+// consume reads the rest of the input, and starts the output. After errInputPending it can be called again.
+func (p *parallelAggregation) consume(ctx context.Context) error {
+	eval := p.of.eval
+	for {
+		b, err := eval.next(ctx)
+		if errors.Is(err, io.EOF) {
+			return p.finish(ctx)
+		}
+		if m := AsMorsels(err); m != nil {
+			err = p.run(ctx, m, p.inputStage)
+		} else if err == nil {
+			err = p.addOwn(ctx, b)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// addOwn aggregates a batch on the statement's goroutine. It leaves the following ones to workers, unless copying them would cost
+// more than a small table does.
+func (p *parallelAggregation) addOwn(ctx context.Context, b Batch) error {
+	eval := p.of.eval
+	if err := p.sinks[0].add(ctx, b); err != nil {
+		return err
+	}
+	if err := p.relieve(ctx); err != nil {
+		return err
+	}
+	if eval.isParallel() && (hasStableBatches(eval.in) || !p.of.plan.isSplittable() || p.unreduced.Load()) {
+		return p.run(ctx, eval.source.morsels(eval.in), p.inputStage)
+	}
 	return nil
+}
+
+// run runs a pipeline into a sink, which is its last stage.
+func (p *parallelAggregation) run(ctx context.Context, m *Morsels, sink Stage) error {
+	team := newWorkerTeam(ctx, m.Then(sink), p.of.plan.env)
+	for {
+		_, err := team.next(ctx)
+		if errors.Is(err, errInterrupted) {
+			err = p.relieve(ctx)
+			team.resume()
+		}
+		if errors.Is(err, io.EOF) {
+			return team.close()
+		}
+		if err != nil {
+			return errors.Join(err, team.close())
+		}
+	}
+}
+
+// inputStage is the sink of the input's rows.
+func (p *parallelAggregation) inputStage(w *Worker, in Operator) (Operator, error) {
+	eval, plan, err := compileGroups(p.of.desc, in, w.Env)
+	if err != nil {
+		return nil, err
+	}
+	s, err := p.newSink(w, eval, plan)
+	return sinkStage{in, s.add}, err
+}
+
+// sinkStage passes the batches of its input to a function.
+type sinkStage struct {
+	Operator
+	add func(context.Context, Batch) error
+}
+
+func (s sinkStage) Next(ctx context.Context) (Batch, error) {
+	b, err := s.Operator.Next(ctx)
+	if err != nil {
+		return Batch{}, err
+	}
+	return Batch{}, s.add(ctx, b)
+}
+
+// relieve does what the sinks have interrupted their workers for.
+func (p *parallelAggregation) relieve(ctx context.Context) error {
+	if p.unique.Load() {
+		p.startSingletons()
+	}
+	if err := p.reviewSingletons(ctx, false); err != nil {
+		return err
+	}
+	for _, r := range p.distinct {
+		if err := r.relieve(ctx); err != nil {
+			return err
+		}
+	}
+	return p.final.relieve(ctx)
+}
+
+// finish moves all states to the final aggregation, and starts its output.
+func (p *parallelAggregation) finish(ctx context.Context) error {
+	env := p.of.plan.env
+	err := env.Parallel.ForEach(ctx, len(p.sinks), func(_, i int) error {
+		p.sinks[i].worker = nil
+		return p.sinks[i].flush(ctx)
+	})
+	p.unique.Store(false)
+	for i := 0; i < len(p.distinct) && err == nil; i++ {
+		err = p.finishDistinct(ctx, i)
+	}
+	if err != nil {
+		return err
+	}
+	m, err := p.finishSingletons(ctx)
+	if p.of.ready = err == nil; m == nil || err != nil {
+		return err
+	}
+	return p.output.start(ctx, m, env, optimization.ParallelAggregation)
+}
+
+// next is Next after finish.
+func (p *parallelAggregation) next(ctx context.Context) (Batch, error) {
+	b, err := p.output.next(ctx)
+	if !errors.Is(err, io.EOF) || p.ended {
+		return b, err
+	}
+	p.ended = true
+	p.singles.close()
+	m, err := p.final.morsels(ctx)
+	if err == nil {
+		err = p.output.start(ctx, m, p.of.plan.env, optimization.ParallelAggregation)
+	}
+	if err != nil {
+		return Batch{}, err
+	}
+	return p.output.next(ctx)
+}
+
+// finishDistinct aggregates the distinct values of one list of arguments, and adds the states to the final aggregation.
+func (p *parallelAggregation) finishDistinct(ctx context.Context, i int) error {
+	m, err := p.distinct[i].morsels(ctx)
+	if err != nil {
+		return err
+	}
+	return p.run(ctx, m, func(w *Worker, in Operator) (Operator, error) {
+		s, err := p.newSink(w, nil, p.of.plan.in(w.Env))
+		return sinkStage{in, func(_ context.Context, b Batch) error { return s.addStates(&p.division.distinct[i], b, 0) }}, err
+	})
+}
+
+// peak estimates the most memory that the aggregation has held.
+func (p *parallelAggregation) peak() (n int64) {
+	if p.singles != nil {
+		n = p.singles.peak
+	}
+	for _, r := range append([]*radixAggregation{p.final}, p.distinct...) {
+		n += r.peak
+	}
+	for _, s := range p.sinks {
+		if s.local != nil {
+			n += s.local.peak
+		}
+	}
+	return n
+}
+
+func (p *parallelAggregation) close() error {
+	if p == nil {
+		return nil
+	}
+	err := errors.Join(p.output.close(), p.final.close())
+	p.singles.close()
+	for _, r := range p.distinct {
+		err = errors.Join(err, r.close())
+	}
+	for _, s := range p.sinks {
+		if s.local != nil {
+			s.local.account.close()
+		}
+	}
+	return err
 }

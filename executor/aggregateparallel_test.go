@@ -1,7 +1,9 @@
 package executor
 
 import (
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -14,33 +16,84 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 )
 
-// A partitioned aggregation returns the rows of a serial one, even if it spills midway. Their order does not depend on the number
-// of workers.
-func TestPartitionedAggregationMatchesSerial(t *testing.T) {
+// A parallel aggregation returns the rows of a serial one: for every form, above a pipeline or a plain input, with 1 to 64 workers,
+// and with any memory. Where functions depend on the order of rows, that order and the first spelling of each key are kept too.
+func TestParallelAggregationMatchesSerial(t *testing.T) {
+	t.Cleanup(func() { optimization.Vary(optimization.Variation{}) })
+	number, name, position := col(0, bigint), col(1, folded), col(4, bigint)
+	constant := call(tipb.ScalarFuncSig_IntDivideInt, position, intConst(1000))
+	keys := [][]*tipb.Expr{nil, {number}, {name}, {constant}, {position}, {number, name}, {col(2, spillFields[2]), col(3, double)}}
+	ordered := []*tipb.Expr{
+		fn(tipb.ExprType_First, bigint, position), fn(tipb.ExprType_GroupConcat, folded, name, strConst(",")),
+		distinct(fn(tipb.ExprType_GroupConcat, folded, name, strConst(","))),
+	}
+	funcs := append([]*tipb.Expr{
+		fn(tipb.ExprType_Count, bigint, name), fn(tipb.ExprType_Sum, decimalType(40, 0), position),
+		fn(tipb.ExprType_Min, bigint, number), fn(tipb.ExprType_Avg, decimalType(34, 4), number),
+		distinct(fn(tipb.ExprType_Count, bigint, name)), distinct(fn(tipb.ExprType_Count, bigint, number, name)),
+		distinct(fn(tipb.ExprType_Sum, decimalType(40, 0), number)), distinct(fn(tipb.ExprType_Avg, decimalType(34, 4), number)),
+	}, ordered...)
+	parallel, spilled := 0, 0
+	for seed := range uint64(250) {
+		rng := rand.New(rand.NewPCG(seed, 7))
+		choose := func(from ...int) int { return from[rng.IntN(len(from))] }
+		in, other := randomTable(seed, choose(50, 700, 2500), choose(3, 60, 100_000)), randomTable(seed+1, 40, 60)
+		input := leaf(0)
+		if rng.IntN(2) == 0 {
+			input = joinOf(FullOuterJoin, exprs(number), exprs(number))
+			input = selectionOf(input, call(tipb.ScalarFuncSig_GTInt, position, intConst(5)))
+		}
+		root := aggOf(input, keys[rng.IntN(len(keys))], elementsAt(funcs, rng.Perm(len(funcs))[:choose(1, 1, 2, 4)])...)
+		want, err := rowsUnder(t, testEnv(), root, in, other)
+		require.NoError(t, err)
+
+		fs := &spill.MemFS{}
+		env := lowerThresholds(spilling(fs, int64(choose(2<<20, 1<<30))))
+		env.Parallel = testWorkers(choose(1, 2, 3, 8, 64))
+		optimization.Vary(optimization.Variation{BatchRows: choose(7, 16, 200), Seed: uint64(choose(0, 1)) * seed})
+		before := optimization.ParallelAggregation.Applications()
+		got, err := rowsUnder(t, env, root, in, other)
+		require.NoError(t, err, "seed %d", seed)
+		anySpelling := !slices.ContainsFunc(root.Aggregation.AggFunc, func(f *tipb.Expr) bool { return slices.Contains(ordered, f) })
+		require.True(t, slices.Equal(sortedText(want, anySpelling), sortedText(got, anySpelling)), "seed %d", seed)
+		require.Zero(t, fs.Len(), "seed %d", seed)
+		if optimization.ParallelAggregation.Applications() > before {
+			parallel, spilled = parallel+1, spilled+min(fs.Written(), 1)
+		}
+	}
+	require.Greater(t, parallel, 100)
+	require.Greater(t, spilled, 30)
+}
+
+// sortedText sorts rows, after it has made them lower case if any spelling of a key is right.
+func sortedText(rows []string, anySpelling bool) []string {
+	for i := 0; anySpelling && i < len(rows); i++ {
+		rows[i] = strings.ToLower(rows[i])
+	}
+	slices.Sort(rows)
+	return rows
+}
+
+// With normal thresholds and 64 workers, an input of several times the memory limit is aggregated within it.
+func TestParallelAggregationKeepsMemoryLimit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("large input")
 	}
-	in := randomTable(3, aggSampleRows+5000, aggSampleRows)
-	root := aggOf(leaf(0), exprs(col(0, bigint), col(1, folded)),
-		fn(tipb.ExprType_Count, bigint, col(4, bigint)), fn(tipb.ExprType_Sum, decimalType(40, 0), col(4, bigint)),
-		fn(tipb.ExprType_Min, bigint, col(4, bigint)), fn(tipb.ExprType_Avg, decimalType(34, 4), col(4, bigint)))
-	with := func(workers int, env *Env) []string {
-		env.Parallel = testWorkers(workers)
-		rows, err := rowsUnder(t, env, root, in)
-		require.NoError(t, err)
-		return rows
+	const rows, limit = 2 << 20, parallelMemoryMin
+	for _, groups := range []int{1000, rows / 4, rows} {
+		in := integerRows(column.BatchSize, rows, func(i int) int { return i % groups * 1_000_003 })
+		counts := aggOf(leaf(0), exprs(col(0, bigint)), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
+		root := aggOf(counts, exprs(col(0, bigint)), distinct(fn(tipb.ExprType_Count, bigint, col(1, bigint))))
+		if groups == 1000 {
+			root = aggOf(counts, nil, fn(tipb.ExprType_Sum, decimalType(40, 0), col(0, bigint)))
+		}
+		env := spilling(&spill.MemFS{}, limit)
+		env.Parallel = testWorkers(64)
+		want := map[bool]string{true: fmt.Sprint(rows), false: fmt.Sprintf("%d,%d", groups, rows/groups)}[groups == 1000]
+		require.Equal(t, []string{want}, integerResult(t, env, root, in))
+		require.LessOrEqual(t, env.Memory.Peak(), int64(limit), "%d groups", groups)
+		require.Zero(t, env.Memory.Used())
 	}
-	one, two, many := with(1, testEnv()), with(2, testEnv()), with(20, testEnv())
-	require.True(t, slices.Equal(two, many), "the order must not depend on the number of workers")
-	require.False(t, slices.Equal(one, two), "the aggregation was not partitioned")
-	slices.Sort(one)
-	slices.Sort(two)
-	require.True(t, slices.Equal(one, two))
-
-	fs := &spill.MemFS{}
-	tight := with(2, spilling(fs, 4<<20))
-	slices.Sort(tight)
-	require.True(t, slices.Equal(one, tight))
 }
 
 // An error in a worker fails the aggregation.
@@ -61,8 +114,7 @@ func TestPartitionedAggregationReportsWorkerError(t *testing.T) {
 	require.NoError(t, op.Close())
 }
 
-// With workers, spilled groups are written in the background and merged file by file in parallel, and rows bypass a table that does
-// not reduce them. The result is that of one table, and a full disk is an error.
+// Workers write and merge the files of partitions. The result is that of one table, and a full disk is an error.
 func TestSpilledAggregationInParallel(t *testing.T) {
 	root := aggOf(leaf(0), exprs(col(0, bigint), col(1, folded)),
 		fn(tipb.ExprType_Count, bigint, col(4, bigint)), fn(tipb.ExprType_Avg, decimalType(34, 4), col(4, bigint)))
@@ -74,9 +126,7 @@ func TestSpilledAggregationInParallel(t *testing.T) {
 		before := optimization.ParallelAggregation.Applications()
 		got, err := rowsUnder(t, spillingWithWorkers(fs), root, in)
 		require.NoError(t, err)
-		slices.Sort(want)
-		slices.Sort(got)
-		require.True(t, slices.Equal(want, got), "%d keys", keys)
+		require.True(t, slices.Equal(sortedText(want, true), sortedText(got, true)), "%d keys", keys)
 		require.Positive(t, fs.Written())
 		require.Greater(t, optimization.ParallelAggregation.Applications(), before)
 

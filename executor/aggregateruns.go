@@ -17,6 +17,7 @@ import (
 // evaluator reads the input of an aggregation and evaluates the group-by expressions and arguments of its groupPlan.
 type evaluator struct {
 	in      Operator
+	source  batchSource
 	scan    Scan        // in, if it decodes columns on demand; else nil
 	exprs   []expr.Expr // group-by expressions, then arguments
 	sources []*tipb.Expr
@@ -68,7 +69,13 @@ func (e *evaluator) next(ctx context.Context) (Batch, error) {
 	if e.scan != nil {
 		return e.scan.NextRows(ctx)
 	}
-	return e.in.Next(ctx)
+	return e.source.next(ctx, e.in)
+}
+
+// isParallel reports whether workers may read the input ahead, and evaluate the expressions.
+func (e *evaluator) isParallel() bool {
+	_, pushed := e.in.(*pushInput)
+	return e.scan == nil && !pushed && !anyVolatile(e.sources)
 }
 
 // eval evaluates expression i on b, unless group has done so.
@@ -119,25 +126,6 @@ func (e *evaluator) dense(b Batch, allowEncoded bool) ([]arrow.Array, error) {
 func isCompactable(a arrow.Array, sel []int32) bool {
 	_, coded := a.(*column.Coded)
 	return coded || sel == nil
-}
-
-// hasPickedKeys reports whether b has string keys and all of them are references into a stable column (column.Picked), such as the
-// build side of a join.
-func (e *evaluator) hasPickedKeys(b Batch) (some bool) {
-	for i := range e.keys {
-		if column.KindOf(e.exprs[i].Type()) != column.Bytes {
-			continue
-		}
-		if b.Sel != nil || e.args[i] || e.sources[i].Tp != tipb.ExprType_ColumnRef {
-			return false
-		}
-		a, err := e.exprs[i].EvalEncoded(b)
-		if p, picked := a.(*column.Picked); err != nil || !picked || !p.IsLasting() {
-			return false
-		}
-		some = true
-	}
-	return some
 }
 
 // group arranges the selected rows in runs, one per group, and adds new groups to t. ok is false if there are too many groups.

@@ -1,11 +1,11 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
-
-	"github.com/pingcap/tipb/go-tipb"
+	"sync"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
@@ -13,112 +13,102 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// singletonBypass aggregates input in which most groups have a single row, without a hash table for those
+// singletonBypass aggregates input in which most groups have a single row, without partitioning those or a hash table for them
 // (optimization.SingletonBypass).
 //
-//	input -> buffer with key hashes -> hash occurs once:  the row is finalized as its own group
-//	                                   hash may repeat:   the row goes to the hash table
+//	workers -> buffer with key hashes -> hash occurs once:  the row is finalized as its own group
+//	                                     hash may repeat:   the row goes to the radixAggregation
 //
-// Precondition: the plan is partitionable, and a groupSample has found almost no repeated keys. Equal keys have equal hashes, so a
-// row with a unique hash is a whole group. If too many keys repeat after all, or memory runs low, the buffered rows are aggregated
-// as usual.
+// Precondition: the plan has simple states, and its first rows had almost no repeated keys. Equal keys have equal hashes, so a row
+// with a unique hash is a whole group. If too many keys repeat after all, or memory runs low, the buffered rows are aggregated as
+// usual. Any subset of the keys serves for the hash, which omits the strings for as long as the other keys are nearly unique.
 //
-// Any subset of the keys serves for the hash. It therefore omits the strings for as long as the other keys are nearly unique.
+// Workers call add. The statement's goroutine does everything else, while no worker adds.
 type singletonBypass struct {
-	keys    []int         // the columns that are hashed
-	hashers []*agg.Hasher // one for each worker
-	batches []hashedBatch
-	hashed  int // the first batches have hashes
-	rows    int // of these
-	size    int64
+	memory *Memory
+	keys   []int // those that are hashed, counted from the first key
 
-	sampled     map[uint64]struct{} // the hashes that are multiples of repeatSampleStep
-	sampledRows int
-
-	filter           *agg.RepeatFilter // set at the end of the input
-	single, repeated []int32
+	mu             sync.Mutex
+	batches        []*hashedBatch
+	rows, reviewAt int
+	size, peak     int64               // of the batches; size is charged
+	sampled        map[uint64]struct{} // the hashes that are multiples of repeatSampleStep
+	sampledRows    int
 }
 
-// hashedBatch is a dense batch with the hashes of its keys.
+// hashedBatch is a dense batch with the hashes of its keys. In the end, Sel lists its single-row groups.
 type hashedBatch struct {
 	Batch
+	morsel int
 	hashes []uint64
 }
 
-func (b hashedBatch) bytes() int64 { return column.Size(b.Batch) + int64(8*b.Rows) }
+func (b *hashedBatch) bytes() int64 { return column.Size(b.Batch) + int64(8*b.Rows) }
 
 const (
 	// repeatSampleStep is the inverse of the fraction of keys whose repetitions are counted.
 	repeatSampleStep = 256
-	// repeatRatioMax is the inverse of the fraction of rows that may repeat an earlier key. At that point, up to 40 % of the rows need
-	// the hash table, which a single goroutine fills.
-	repeatRatioMax = 5
-	// subsetRatioMax is repeatRatioMax for a subset of the keys.
-	subsetRatioMax = 32
-	// hashBatches is the number of batches that the workers hash at a time.
-	hashBatches = 16
-	// singletonPercent is the ratio of estimated groups to rows in a groupSample from which the bypass starts. The estimate is 94 %
-	// for unique keys.
-	singletonPercent = 90
-	// sampledHashBytes is the memory of an element of singletonBypass.sampled.
-	sampledHashBytes = 24
+	// repeatRatioMax is the inverse of the fraction of rows that may repeat an earlier key, and subsetRatioMax that for a subset of
+	// the keys.
+	repeatRatioMax, subsetRatioMax = 5, 32
+	// singletonPercent is the ratio of groups to rows from which the bypass starts.
+	singletonPercent = 96
 )
 
-// add buffers a dense batch that the caller does not reuse.
-func (s *singletonBypass) add(b Batch) {
-	hb := hashedBatch{Batch: b}
-	s.batches, s.size = append(s.batches, hb), s.size+hb.bytes()
-}
-
-// chooseKeys discards all hashes, and prepares for those of the keys with or without the strings.
-func (s *singletonBypass) chooseKeys(p *groupPlan, withStrings bool) (err error) {
-	var types []*tipb.FieldType
-	s.keys, s.hashed, s.rows, s.sampled, s.sampledRows = nil, 0, 0, map[uint64]struct{}{}, 0
+// chooseKeys selects the keys with or without the strings, and discards the sample.
+func (s *singletonBypass) chooseKeys(p *groupPlan, withStrings bool) {
+	s.keys, s.sampled, s.sampledRows = nil, map[uint64]struct{}{}, 0
 	for i, ft := range p.keys() {
 		if withStrings || column.KindOf(ft) != column.Bytes {
-			s.keys, types = append(s.keys, p.keysAt+i), append(types, ft)
+			s.keys = append(s.keys, i)
 		}
 	}
-	if types == nil {
-		return s.chooseKeys(p, true)
+	if s.keys == nil {
+		s.chooseKeys(p, true)
 	}
-	for i := 0; i < len(s.hashers) && err == nil; i++ {
-		s.hashers[i], err = agg.NewLocalHasher(types, p.env.Expr)
-	}
-	return err
 }
 
-// hash computes the missing hashes.
-func (s *singletonBypass) hash(ctx context.Context, p *groupPlan) error {
-	batches := s.batches[s.hashed:]
-	err := p.env.Parallel.ForEach(ctx, len(batches), func(worker, i int) error {
-		b := &batches[i]
-		b.hashes = s.hashers[worker].Hash(pickColumns(b.Cols, s.keys), b.Rows, slices.Grow(b.hashes[:0], b.Rows))
-		return nil
-	})
-	if err != nil {
-		return err
+// keyHasher hashes the keys that a singletonBypass has chosen. It belongs to one worker.
+type keyHasher struct {
+	*agg.Hasher
+	keys int
+}
+
+// hash returns the hashes of dense rows of the plan's input.
+func (h *keyHasher) hash(p *groupPlan, keys []int, b Batch) (_ []uint64, err error) {
+	if h.keys != len(keys) {
+		if h.Hasher, err = agg.NewLocalHasher(elementsAt(p.keys(), keys), p.env.Expr); err != nil {
+			return nil, err
+		}
+		h.keys = len(keys)
 	}
-	for _, b := range batches {
-		s.sample(b.hashes)
-	}
-	if s.hashed = len(s.batches); len(s.keys) == p.groupBy || s.isSelective() {
-		return nil
-	}
-	if err := s.chooseKeys(p, true); err != nil {
-		return err
-	}
-	return s.hash(ctx, p)
+	return h.Hash(elementsAt(b.Cols[p.keysAt:], keys), b.Rows, make([]uint64, 0, b.Rows)), nil
+}
+
+// add buffers a lasting batch, and reports whether review is due.
+func (s *singletonBypass) add(b *hashedBatch) bool {
+	s.sample(b.hashes)
+	s.memory.Overdraw(b.bytes())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.batches, s.rows, s.size = append(s.batches, b), s.rows+b.Rows, s.size+b.bytes()
+	s.peak = max(s.peak, s.size)
+	return s.rows >= s.reviewAt || s.memory.Tight(s.size)
 }
 
 func (s *singletonBypass) sample(hashes []uint64) {
-	s.rows += len(hashes)
+	chosen := make([]uint64, 0, 2*column.BatchSize/repeatSampleStep)
 	for _, h := range hashes {
 		if h>>32%repeatSampleStep == 0 {
-			s.sampled[h] = struct{}{}
-			s.sampledRows++
+			chosen = append(chosen, h)
 		}
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, h := range chosen {
+		s.sampled[h] = struct{}{}
+	}
+	s.sampledRows += len(chosen)
 }
 
 // repeats estimates the number of rows that repeat an earlier key.
@@ -129,139 +119,130 @@ func (s *singletonBypass) isSelective() bool {
 	return s.repeats() <= s.rows/subsetRatioMax && 4*repeatSampleStep*len(s.sampled) >= 3*s.rows
 }
 
-// pop removes and returns the oldest batch.
-func (s *singletonBypass) pop() hashedBatch {
-	b := s.batches[0]
-	s.batches[0], s.batches, s.size = hashedBatch{}, s.batches[1:], s.size-b.bytes()
-	return b
+// review reports whether the bypass still pays off. It hashes all keys if a subset has too many repetitions.
+func (s *singletonBypass) review(ctx context.Context, p *groupPlan) (pays bool, err error) {
+	if s.memory.Tight(s.size) {
+		return false, nil
+	}
+	s.reviewAt = 2 * s.rows
+	if len(s.keys) < p.groupBy && !s.isSelective() {
+		s.chooseKeys(p, true)
+		hashers := make([]keyHasher, p.env.Parallel.Width())
+		err = p.env.Parallel.ForEach(ctx, len(s.batches), func(worker, i int) (err error) {
+			b := s.batches[i]
+			b.hashes, err = hashers[worker].hash(p, s.keys, b.Batch)
+			s.sample(b.hashes)
+			return err
+		})
+	}
+	return s.repeats() <= s.rows/repeatRatioMax, err
 }
 
-func (s *singletonBypass) bytes() int64 {
-	if s == nil {
-		return 0
-	}
-	n := s.size + int64(sampledHashBytes*len(s.sampled))
-	if s.filter != nil {
-		n += s.filter.Bytes()
-	}
-	return n
+// morsels returns a morsel for each batch. With release, the bypass gives them up.
+func (s *singletonBypass) morsels(p *groupPlan, release bool, open func(*Worker, *hashedBatch) (Operator, error)) *Morsels {
+	next := 0
+	return &Morsels{fields: p.fields, next: func(context.Context) (m morsel, err error) {
+		if next == len(s.batches) {
+			return m, io.EOF
+		}
+		b := s.batches[next]
+		if release {
+			s.batches[next], m.bytes, s.size = nil, b.bytes(), s.size-b.bytes()
+			s.memory.Shrink(m.bytes)
+		}
+		next++
+		m.open = func(w *Worker) (Operator, error) { return open(w, b) }
+		return m, nil
+	}}
 }
 
-// startSingletons begins a singletonBypass with the rows of the sample.
-func (a *aggregation) startSingletons(ctx context.Context, t *groupSample) error {
-	a.singletons = &singletonBypass{hashers: make([]*agg.Hasher, t.workers)}
-	for _, b := range t.batches {
-		a.singletons.add(b)
+func (s *singletonBypass) close() {
+	if s != nil {
+		s.memory.Shrink(s.size)
+		s.batches, s.size = nil, 0
 	}
-	if err := a.singletons.chooseKeys(a.plan, false); err != nil {
-		return err
-	}
-	return a.singletons.hash(ctx, a.plan)
 }
 
-// addSingletons buffers dense rows. It copies them unless they are stable.
-func (a *aggregation) addSingletons(ctx context.Context, b Batch, stable bool) error {
-	if !stable {
-		b = column.Compact(b)
+// startSingletons begins the bypass, at most once, if its precondition holds.
+func (p *parallelAggregation) startSingletons() {
+	plan := p.of.plan
+	if p.singles == nil && len(p.distinct) == 0 && plan.hasSimpleStates() && plan.env.Expr.Enabled(optimization.SingletonBypass) {
+		p.singles = &singletonBypass{memory: plan.env.Memory, reviewAt: expr.Threshold(plan.env.Expr, 4*aggSampleRows, loweredBatchRows)}
+		p.singles.chooseKeys(plan, false)
+		p.bypassing = true
 	}
-	s := a.singletons
-	s.add(b)
-	tight, err := a.resize(a.bytes())
-	if err != nil || !tight && len(s.batches)-s.hashed < expr.Threshold(a.plan.env.Expr, hashBatches, 2) {
-		return err
-	}
-	return a.reviewSingletons(ctx, tight)
 }
 
-// reviewSingletons hashes the buffered rows, if there are any. It abandons the bypass if that does not pay off or memory is tight.
-func (a *aggregation) reviewSingletons(ctx context.Context, tight bool) error {
-	s := a.singletons
-	if s == nil {
+// reviewSingletons abandons the bypass if it does not pay off. last is set at the end of the input.
+func (p *parallelAggregation) reviewSingletons(ctx context.Context, last bool) error {
+	s := p.singles
+	if !p.bypassing || !last && s.rows < s.reviewAt && !s.memory.Tight(s.size) {
 		return nil
 	}
-	if !tight {
-		if err := s.hash(ctx, a.plan); err != nil || s.repeats() <= s.rows/repeatRatioMax {
-			return err
-		}
-		if err := a.startPartitions(len(s.hashers)); err != nil {
-			return err
-		}
+	if pays, err := s.review(ctx, p.of.plan); err != nil || pays && p.final.parts == nil {
+		return err
 	}
-	for len(s.batches) > 0 {
-		if err := checkpoint(ctx); err != nil {
-			return err
-		}
-		b := s.pop()
-		if err := a.addGrouped(ctx, b.Cols, b.Rows); err != nil {
-			return err
-		}
-	}
-	a.singletons = nil
-	return nil
+	p.bypassing = false
+	defer s.close()
+	return p.partitionSingletons(ctx, nil)
 }
 
-// nextSingletons returns the next single-row groups after the end of the input, and adds the other rows to the table. At io.EOF
-// the table is complete.
-func (a *aggregation) nextSingletons(ctx context.Context) (Batch, error) {
-	s := a.singletons
-	if s == nil {
-		return Batch{}, io.EOF
-	}
-	if s.filter == nil {
-		s.filter = agg.NewRepeatFilter(s.rows, s.repeats())
-		for _, b := range s.batches {
-			if err := checkpoint(ctx); err != nil {
-				return Batch{}, err
-			}
-			s.filter.Add(b.hashes)
+// partitionSingletons passes the buffered rows to the final aggregation: those whose keys may repeat, or without a filter all.
+func (p *parallelAggregation) partitionSingletons(ctx context.Context, filter *agg.RepeatFilter) error {
+	slices.SortStableFunc(p.singles.batches, func(a, b *hashedBatch) int { return cmp.Compare(a.morsel, b.morsel) })
+	var sinks sync.Map // *groupSink by *Worker
+	m := p.singles.morsels(p.of.plan, filter == nil, func(w *Worker, b *hashedBatch) (Operator, error) {
+		sink, _ := sinks.Load(w)
+		rows := b.Batch
+		if filter != nil {
+			var repeated []int32
+			b.Sel, repeated = filter.Split(b.hashes, nil, nil)
+			rows = Batch{Cols: gatherAll(nil, b.Cols, repeated), Rows: len(repeated)}
 		}
-	}
-	for len(s.batches) > 0 {
-		if err := checkpoint(ctx); err != nil {
-			return Batch{}, err
+		if rows.Rows == 0 {
+			return NewValues(nil), nil
 		}
-		b := s.pop()
-		s.single, s.repeated = s.filter.Split(b.hashes, s.single, s.repeated)
-		out, ok := a.plan.finalizeRows(b.Batch)
-		if !ok {
-			s.single, s.repeated = s.single[:0], append(s.repeated, s.single...)
-			slices.Sort(s.repeated)
-		}
-		if len(s.repeated) > 0 {
-			if err := a.add(ctx, gatherAll(nil, b.Cols, s.repeated), len(s.repeated), 0); err != nil {
-				return Batch{}, err
-			}
-			out.Sel = slices.Clone(s.single)
-		}
-		if len(s.single) > 0 {
-			a.usage.Record(optimization.SingletonBypass)
-			return out, nil
-		}
-	}
-	a.singletons = nil
-	if err := a.finish(ctx, 0); err != nil {
-		return Batch{}, err
-	}
-	return Batch{}, io.EOF
+		return NewValues(nil), sink.(*groupSink).addDense(w.team.ctx, rows.Cols, rows.Rows, b.morsel)
+	})
+	return p.run(ctx, m, func(w *Worker, in Operator) (Operator, error) {
+		s, err := p.newSink(w, nil, p.of.plan.in(w.Env))
+		sinks.Store(w, s)
+		return in, err
+	})
 }
 
-// finalizeRows returns the results for a dense batch as if each row were a group. ok is false if that fails for some row. The
-// rows must then be grouped, which reports the error unless it arose only because the row is a part of its group.
-func (p *groupPlan) finalizeRows(b Batch) (out Batch, ok bool) {
-	out, err := p.ungrouped(b, false)
-	return out, err == nil
-}
-
-// ungrouped returns a group for each row of a dense batch: its results, or with state its partial state.
-func (p *groupPlan) ungrouped(b Batch, state bool) (Batch, error) {
-	t, err := p.newStates()
+// finishSingletons ends a bypass after the local tables are flushed. It returns the single-row groups, or nil without a bypass.
+func (p *parallelAggregation) finishSingletons(ctx context.Context) (*Morsels, error) {
+	if err := p.reviewSingletons(ctx, true); err != nil || !p.bypassing {
+		return nil, err
+	}
+	p.bypassing = false
+	s, plan, earlier := p.singles, p.of.plan, p.final.chunks
+	filter := agg.NewRepeatFilter(s.rows+p.final.rows, s.repeats())
+	s.size += filter.Bytes()
+	s.memory.Overdraw(filter.Bytes())
+	hashers := make([]keyHasher, plan.env.Parallel.Width())
+	err := plan.env.Parallel.ForEach(ctx, len(s.batches)+len(earlier), func(worker, i int) error {
+		if i < len(s.batches) {
+			filter.Add(s.batches[i].hashes)
+			return nil
+		}
+		hashes, err := hashers[worker].hash(p.final.plan, s.keys, earlier[i-len(s.batches)].Batch)
+		filter.Add(hashes)
+		return err
+	})
 	if err != nil {
-		return Batch{}, err
+		return nil, err
 	}
-	t.setGroups(b.Rows)
-	if err := t.update(groupPerRow(b.Rows), b.Cols); err != nil {
-		return Batch{}, err
-	}
-	cols, err := t.results(0, b.Rows, state)
-	return Batch{Cols: append(cols, b.Cols[p.keysAt:][:p.groupBy]...), Rows: b.Rows}, err
+	optimization.SingletonBypass.Applied()
+	return s.morsels(plan, true, func(w *Worker, b *hashedBatch) (Operator, error) {
+		out, err := plan.in(w.Env).ungrouped(b.Batch, false)
+		if out.Sel = b.Sel; err != nil { // it may concern a row that is only a part of its group
+			out, err = plan.in(w.Env).ungrouped(column.Compact(b.Batch), false)
+		}
+		if len(b.Sel) == out.Rows {
+			out.Sel = nil
+		}
+		return NewValues(plan.fields, out), err
+	}), p.partitionSingletons(ctx, filter)
 }

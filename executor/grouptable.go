@@ -9,7 +9,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/executor/optimization"
 )
 
 // groupPlan is what an aggregation does, from which its tables are made. Its input is dense columns: the group-by values
@@ -23,6 +22,7 @@ type groupPlan struct {
 	fields  []*tipb.FieldType // of the output
 	// stateTypes are the columns of the groups' partial state, then of the group-by values.
 	stateTypes []*tipb.FieldType
+	ofState    bool // the input has stateTypes
 }
 
 // funcPlan is an aggregate function with its arguments' places among the input's columns.
@@ -30,8 +30,9 @@ type funcPlan struct {
 	f       *tipb.Expr
 	types   []*tipb.FieldType // of all its children and of those of its ORDER BY
 	args    []int
-	merge   bool // arguments are partial state
-	partial bool // and so is the result
+	state   []*tipb.FieldType // of its partial state
+	merge   bool              // arguments are partial state
+	partial bool              // and so is the result
 
 	spilledRows bool // the state to merge is that of a GROUP_CONCAT with ORDER BY
 }
@@ -58,6 +59,21 @@ func compileGroups(d *tipb.Aggregation, in Operator, env *Env) (*evaluator, *gro
 // keys are the types of the group-by columns.
 func (p *groupPlan) keys() []*tipb.FieldType { return p.types[p.keysAt:][:p.groupBy] }
 
+// keyColumns returns the indexes of the group-by columns.
+func (p *groupPlan) keyColumns() (keys []int) {
+	for i := range p.groupBy {
+		keys = append(keys, p.keysAt+i)
+	}
+	return keys
+}
+
+// in returns the plan for another goroutine's environment.
+func (p *groupPlan) in(env *Env) *groupPlan {
+	q := *p
+	q.env = env
+	return &q
+}
+
 func (p *groupPlan) addFunc(f *tipb.Expr, exprs *exprSet) error {
 	fn := funcPlan{f: f, merge: agg.Merges(f)}
 	fn.partial = p.env.Partial || f.GetAggFuncMode() == tipb.AggFunctionMode_Partial1Mode ||
@@ -72,7 +88,7 @@ func (p *groupPlan) addFunc(f *tipb.Expr, exprs *exprSet) error {
 	if err != nil {
 		return err
 	}
-	p.stateTypes = append(p.stateTypes, state...)
+	fn.state, p.stateTypes = state, append(p.stateTypes, state...)
 	if fn.partial {
 		p.fields = append(p.fields, state...)
 	} else {
@@ -125,15 +141,15 @@ func (fn *funcPlan) isOrderedConcat() bool {
 }
 
 // overState is the plan that merges rows of stateTypes and gives what p gives.
-func (p *groupPlan) overState() (*groupPlan, error) {
+func (p *groupPlan) overState() *groupPlan {
+	if p.ofState {
+		return p
+	}
 	q := *p
-	q.types, q.keysAt, q.funcs = p.stateTypes, len(p.stateTypes)-p.groupBy, nil
+	q.types, q.keysAt, q.funcs, q.ofState = p.stateTypes, len(p.stateTypes)-p.groupBy, nil, true
 	at := 0
 	for _, fn := range p.funcs {
-		state, err := agg.PartialTypes(fn.f)
-		if err != nil {
-			return nil, err
-		}
+		state := fn.state
 		fn.args = nil
 		for range state {
 			fn.args = append(fn.args, at)
@@ -150,7 +166,7 @@ func (p *groupPlan) overState() (*groupPlan, error) {
 		}
 		q.funcs = append(q.funcs, fn)
 	}
-	return &q, nil
+	return &q
 }
 
 // merging is the function over the partial state of f. GROUP_CONCAT keeps its separator.
@@ -259,9 +275,6 @@ func (p *groupPlan) newStates() (*groupTable, error) {
 		acc, err := newAccumulator(fn.f, fn.types, p.env.Expr)
 		if err != nil {
 			return nil, err
-		}
-		if d, ok := acc.(*agg.Distinct); ok {
-			d.Workers = p.env.pipelineWidth(optimization.ParallelAggregation)
 		}
 		t.funcs = append(t.funcs, aggFunc{Accumulator: acc, funcPlan: fn, cols: make([]arrow.Array, len(fn.args))})
 	}

@@ -139,8 +139,7 @@ func newHashJoin(d *tipb.Join, inputs []Operator, env *Env) (*hashJoin, error) {
 func (j *hashJoin) reset(env *Env) error {
 	d, build, probe := j.desc, j.build, j.probe
 	*j = hashJoin{kind: j.kind, desc: d, env: env, left: j.left, right: j.right, fields: j.fields, buildLeft: j.buildLeft,
-		nullAware: j.nullAware, build: build, probe: probe, cond: j.cond, output: j.output, account: newAccount(env),
-		parallel: parallelOutput{accepted: j.parallel.accepted}}
+		nullAware: j.nullAware, build: build, probe: probe, cond: j.cond, output: j.output, account: newAccount(env)}
 	*probe = probeSide{joinSide: probe.joinSide, dense: probe.dense, groups: probe.groups[:0], pairs: probe.pairs}
 	probe.pairs.reset()
 	probe.readLate(j)

@@ -67,7 +67,8 @@ func WithStage(err error, s Stage) error {
 	return err
 }
 
-// AcceptMorsels declares that the consumer of op handles Morsels. Call it before the first batch.
+// AcceptMorsels declares that the consumer of op handles Morsels. Call it just before the first batch: the reuse of an operator
+// revokes it.
 func AcceptMorsels(op Operator) {
 	if p, ok := op.(interface{ AcceptMorsels() }); ok {
 		p.AcceptMorsels()

@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/executor/spill"
 )
 
 // lowerThresholds makes small inputs take the paths of large ones in env.
@@ -37,21 +36,6 @@ func integerResult(t *testing.T, env *Env, root *tipb.Executor, tables ...[]Batc
 	require.NoError(t, op.Close())
 	slices.Sort(rows)
 	return rows
-}
-
-// A parallel aggregation can spill while it still replays the batches that it sampled.
-func TestParallelAggregationSpillsDuringReplay(t *testing.T) {
-	root := aggOf(leaf(0), exprs(col(0, bigint)), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
-	in := integerRows(2, 100, func(i int) int { return i % 40 })
-	fs := &spill.MemFS{}
-	env := lowerThresholds(spilling(fs, 1<<30))
-	env.Parallel = testWorkers(2)
-	env.Expr.Flags |= optimization.Set{}.With(optimization.SingletonBypass).Flags
-	before := optimization.ParallelAggregation.Applications()
-	require.Equal(t, integerResult(t, testEnv(), root, in), integerResult(t, env, root, in))
-	require.Greater(t, optimization.ParallelAggregation.Applications(), before)
-	require.NotZero(t, fs.Written())
-	require.Zero(t, fs.Len())
 }
 
 // A partition of a parallel DISTINCT that no row of a batch hashes to stays empty.

@@ -19,9 +19,6 @@ import (
 // comes back with them, part by part: Add those of a part, then Count them. Equal pairs must be in the same part.
 type Distinct struct {
 	Accumulator
-	// Workers is how many goroutines look for combinations that have come, where these are many; 0 means one.
-	Workers int
-
 	x           *expr.Context
 	types       []*tipb.FieldType // of the group and of the arguments that count: without a separator
 	newInner    func() (Accumulator, error)
@@ -29,7 +26,6 @@ type Distinct struct {
 	groups      int
 	seen        *Grouper
 	bitmaps     *distinctBitmaps // instead of seen, at first; nil: they do not suit
-	parts       *distinctParts   // instead of seen; nil: there are not that many
 	drained     bool             // the function sees what Count gives it, and nothing else
 	ids         []uint32
 	fresh       []int32
@@ -75,9 +71,6 @@ func (d *Distinct) Types() []*tipb.FieldType { return d.types }
 // Drain empties the set and gives its pairs to use, which owns them, as if they had never come. Pairs that come from now on are not
 // counted before Count.
 func (d *Distinct) Drain(use func(pairs []arrow.Array, rows int) error) (err error) {
-	if err := d.flush(); err != nil {
-		return err
-	}
 	if !d.drained {
 		if d.Accumulator, err = d.newInner(); err != nil {
 			return err
@@ -106,24 +99,10 @@ func (d *Distinct) empty(use func(pairs []arrow.Array, rows int) error) error {
 	if err := d.bitmaps.each(use); err != nil {
 		return err
 	}
-	for _, seen := range d.sets() {
-		if err := eachKeys(seen, use); err != nil {
-			return err
-		}
+	if err := eachKeys(d.seen, use); err != nil {
+		return err
 	}
 	return d.forget()
-}
-
-// sets are the groupers that have the pairs.
-func (d *Distinct) sets() []*Grouper {
-	if d.parts == nil {
-		return []*Grouper{d.seen}
-	}
-	sets := make([]*Grouper, len(d.parts.parts))
-	for i := range sets {
-		sets[i] = d.parts.parts[i].seen
-	}
-	return sets
 }
 
 // eachKeys gives all keys of a grouper to use, batch by batch.
@@ -138,7 +117,7 @@ func eachKeys(g *Grouper, use func(keys []arrow.Array, rows int) error) error {
 }
 
 func (d *Distinct) forget() (err error) {
-	d.bitmaps, d.parts = nil, nil
+	d.bitmaps = nil
 	d.seen, err = NewGrouperFor(d.types, d.x)
 	return err
 }
@@ -151,27 +130,7 @@ func (d *Distinct) Resize(groups int) {
 
 // Bytes implements Accumulator.
 func (d *Distinct) Bytes() int64 {
-	n := d.Accumulator.Bytes() + d.bitmaps.bytes() + d.parts.bytes()
-	for _, seen := range d.sets() {
-		n += seen.Bytes()
-	}
-	return n
-}
-
-// Final implements Accumulator.
-func (d *Distinct) Final(from, to int) (arrow.Array, error) {
-	if err := d.flush(); err != nil {
-		return nil, err
-	}
-	return d.Accumulator.Final(from, to)
-}
-
-// Partial implements Accumulator.
-func (d *Distinct) Partial(from, to int) ([]arrow.Array, error) {
-	if err := d.flush(); err != nil {
-		return nil, err
-	}
-	return d.Accumulator.Partial(from, to)
+	return d.Accumulator.Bytes() + d.bitmaps.bytes() + d.seen.Bytes()
 }
 
 // groupColumn returns group numbers as the first column of pairs.
@@ -189,9 +148,6 @@ func (d *Distinct) Update(groups []uint32, args []arrow.Array) error {
 		return d.updateBitmaps(groups, args)
 	}
 	pairs := append([]arrow.Array{groupColumn(groups)}, args[:len(d.types)-1]...)
-	if d.parts != nil {
-		return d.stage(pairs, len(groups))
-	}
 	known := uint32(d.seen.Len())
 	d.Add(pairs, len(groups))
 	if d.drained {
@@ -204,10 +160,7 @@ func (d *Distinct) Update(groups []uint32, args []arrow.Array) error {
 			d.fresh = append(d.fresh, int32(i))
 		}
 	}
-	if err := d.updateFresh(groups, args); err != nil {
-		return err
-	}
-	return d.maybePartition()
+	return d.updateFresh(groups, args)
 }
 
 // updateFresh passes the rows in d.fresh to the function.

@@ -2,6 +2,8 @@ package agg
 
 import (
 	"math/bits"
+	"slices"
+	"sync/atomic"
 
 	"github.com/scree-db/scree/internal/simd"
 )
@@ -10,7 +12,6 @@ import (
 // that the first already contained when they were added. It has false positives, but no false negatives.
 type RepeatFilter struct {
 	seen, repeated []uint64
-	again          []uint64 // scratch for Add
 }
 
 // hashesPerWord is the greatest average number of hashes in a word of a filter. It leaves about 1 % of false positives.
@@ -25,23 +26,20 @@ func NewRepeatFilter(n, repeats int) *RepeatFilter {
 // filterBits returns the four bits that a hash sets. The word is chosen by other bits of the hash.
 func filterBits(h uint64) uint64 { return 1<<(h>>58) | 1<<(h>>52&63) | 1<<(h>>46&63) | 1<<(h>>40&63) }
 
-// contains returns 1 if word has all bits of set, or else 0. The callers count with it instead of branching, so that their cache
+// contains returns 1 if word has all bits of set, or else 0. Split counts with it instead of branching, so that its cache
 // misses overlap.
 func contains(word, set uint64) int { return boolToInt(word&set == set) }
 
-// Add adds hashes.
+// Add adds hashes. It is safe for concurrent use.
 func (f *RepeatFilter) Add(hashes []uint64) {
-	f.again = resize(f.again, len(hashes))
-	seen, again, mask, n := f.seen, f.again, uint64(len(f.seen)-1), 0
-	simd.PrefetchSlots(seen, hashes)
-	for _, h := range hashes {
-		set, word := filterBits(h), &seen[h&mask]
-		again[n] = h
-		n += contains(*word, set)
-		*word |= set
-	}
-	for _, h := range again[:n] {
-		f.repeated[h&uint64(len(f.repeated)-1)] |= filterBits(h)
+	seen, mask := f.seen, uint64(len(f.seen)-1)
+	for piece := range slices.Chunk(hashes, simd.PrefetchRows) {
+		simd.PrefetchSlots(seen, piece)
+		for _, h := range piece {
+			if set := filterBits(h); atomic.OrUint64(&seen[h&mask], set)&set == set {
+				atomic.OrUint64(&f.repeated[h&uint64(len(f.repeated)-1)], set)
+			}
+		}
 	}
 }
 

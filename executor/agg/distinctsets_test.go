@@ -15,16 +15,18 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 )
 
-// Parallel duplicate elimination yields the same counts and sums as a map, also if the set is spilled in between.
-func TestParallelDistinctMatchesMap(t *testing.T) {
+const distinctRows = 64 << 10
+
+// Duplicate elimination yields the same counts and sums as a map, also if the set is spilled in between.
+func TestDistinctMatchesMap(t *testing.T) {
 	x := &expr.Context{Flags: optimization.Set{}.With(optimization.DirectIndexing).Flags}
-	checkDistinct(t, x, 6*stageRows, 7, func(d *Distinct) bool { return d.parts != nil })
+	checkDistinct(t, x, distinctRows, 7, func(d *Distinct) bool { return d.bitmaps == nil })
 }
 
 // So do bitmaps, and the hash table that replaces them if there are many groups.
 func TestDistinctBitmapsMatchMap(t *testing.T) {
-	checkDistinct(t, nil, stageRows, 7, func(d *Distinct) bool { return d.bitmaps != nil })
-	checkDistinct(t, nil, stageRows, 5000, func(d *Distinct) bool { return d.bitmaps == nil })
+	checkDistinct(t, nil, distinctRows, 7, func(d *Distinct) bool { return d.bitmaps != nil })
+	checkDistinct(t, nil, distinctRows, 5000, func(d *Distinct) bool { return d.bitmaps == nil })
 }
 
 // checkDistinct compares DISTINCT aggregates with a map. expected tests the state after half of the rows.
@@ -43,7 +45,6 @@ func checkDistinct(t *testing.T, x *expr.Context, rows int, groups int64, expect
 				acc, err := New(f, []*tipb.FieldType{in}, x)
 				require.NoError(t, err)
 				d := acc.(*Distinct)
-				d.Workers = 3
 				d.Resize(int(groups))
 				rng, seen, want := rand.New(rand.NewPCG(1, 2)), map[[2]int64]bool{}, make([]int64, groups)
 				var spilled [][]arrow.Array
