@@ -6,8 +6,12 @@ import (
 	"maps"
 	"math"
 
+	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -117,26 +121,30 @@ func (o *opener) maxListKeys(batches []executor.Batch) int {
 // keyList is column IN (the keys of the gathered rows); nil if they are too many.
 func keyList(f *physical.KeyFilter, batches []executor.Batch, cols []*scalar.Column, maxKeys int) *scalar.Expr {
 	place := scalar.OffsetsOf(cols)[f.Key.Col]
-	seen := map[uint64]struct{}{}
-	args := []*scalar.Expr{scalar.Ref(f.Column)}
+	keys, err := agg.NewGrouper([]*tipb.FieldType{f.Key.Type})
+	if err != nil {
+		return nil
+	}
+	var ids []uint32
 	for _, b := range batches {
-		for i := range b.Len() {
-			d := datum.FromColumn(b.Cols[place], b.Row(i), f.Key.Type)
-			if d.IsNull() {
-				continue
-			}
-			if _, ok := seen[d.Uint64()]; ok {
-				continue
-			}
-			if len(seen) == maxKeys {
-				return nil
-			}
-			seen[d.Uint64()] = struct{}{}
-			args = append(args, scalar.Const(d, f.Key.Type))
+		if b.Cols = b.Cols[place : place+1]; b.Sel != nil {
+			b = column.Compact(b)
+		}
+		if ids = keys.Group(b.Cols, b.Rows, ids); keys.Len() > maxKeys+1 { // one may be NULL
+			return nil
 		}
 	}
-	if len(seen) == 0 {
+	args, values := []*scalar.Expr{scalar.Ref(f.Column)}, keys.Keys(0, keys.Len())[0]
+	for i := range values.Len() {
+		if !values.IsNull(i) {
+			args = append(args, scalar.Const(datum.FromColumn(values, i, f.Key.Type), f.Key.Type))
+		}
+	}
+	switch n := len(args) - 1; {
+	case n == 0:
 		return scalar.IntConst(0)
+	case n > maxKeys:
+		return nil
 	}
 	return &scalar.Expr{Kind: scalar.KindFunc, Name: "in", Sig: scalar.InSigs[scalar.EvalOf(f.Key.Type)], Args: args, Type: scalar.BoolType()}
 }
