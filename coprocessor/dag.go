@@ -105,7 +105,7 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 		if r.slot, err = r.e.queue(r.req.GetContext()); err != nil {
 			return nil, err
 		}
-		r.slot.Free = freeBatches
+		r.slot.Free, r.env.Slot = freeBatches, r.slot
 		r.e.holders.add(r.env.Memory, r.view.opts.TS)
 		defer r.e.holders.remove(r.env.Memory)
 		if r.checksLocksLate = r.sink != nil && rowLimit(r.root) <= column.BatchSize; !r.checksLocksLate {

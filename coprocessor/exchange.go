@@ -133,6 +133,7 @@ func (e *Endpoint) newTask(ctx context.Context, req *coprocessor.Request, sink f
 	// A task may see all rows of a group, so the mode of each aggregate function decides whether its result is partial.
 	t.env.Partial, t.env.Repeats, t.env.Sequential = false, false, false
 	t.slot, err = e.queue(req.GetContext())
+	t.env.Slot = t.slot
 	return t, err
 }
 

@@ -244,7 +244,7 @@ func (c *parallelScan) runPlan(t *scheduler.Slot) (err error) {
 	fields := r.columns[0].Fields()
 	scan := &morselScan{blockBatch: newBlockBatch(fields, &x), parallel: c, slot: t}
 	scan.minMaxOnly = r.columns[0].minMaxOnly
-	env.ScanWorker = scan
+	env.ScanWorker, env.Slot = scan, t
 	leaf := func(*tipb.Executor) (executor.Operator, error) { return scan, nil }
 	op, err := executor.BuildOutput(r.root, r.offsets, executor.WithGiven(slices.Concat(r.given, r.received), leaf), &env)
 	if err != nil {

@@ -1,11 +1,12 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -24,10 +25,10 @@ type Broadcast struct {
 	batches []Batch
 	memory  *Memory
 
-	mu    sync.Mutex // guards all below
-	held  int64      // bytes charged to memory
-	spare int64      // of these, kept for the table
-	table *joinTable // nil: nobody has asked for it yet
+	mu    sync.Mutex                // guards all below
+	held  int64                     // bytes charged to memory
+	spare int64                     // of these, kept for the table
+	table atomic.Pointer[joinTable] // nil: nobody has asked for it yet; may be read without mu
 
 	copies copies
 }
@@ -110,14 +111,23 @@ func WithGiven(given []*Broadcast, leaf func(*tipb.Executor) (Operator, error)) 
 	}
 }
 
-// tableFor is the table for a join in the caller's goroutine. If there is none yet, it is made of what side reads.
-func (b *Broadcast) tableFor(ctx context.Context, side *buildSide) (joinTable, error) {
-	b.mu.Lock()
+// tableFor is the table for a join in the caller's goroutine. If there is none yet, it is made of what side reads. A request
+// gives up its slot while it waits for another to do that, so that the helpers of the build get the core.
+func (b *Broadcast) tableFor(ctx context.Context, side *buildSide) (t joinTable, err error) {
+	if made := b.table.Load(); made != nil {
+		return made.forAnother(), nil
+	}
+	if !b.mu.TryLock() {
+		if slot := side.env.Slot; slot != nil && slot.Held() {
+			slot.Release()
+			defer func() { err = cmp.Or(err, slot.Acquire(ctx)) }() // after the unlock
+		}
+		b.mu.Lock()
+	}
 	defer b.mu.Unlock()
-	if b.table == nil {
+	if b.table.Load() == nil {
 		b.memory.Shrink(b.spare)
 		b.held, b.spare = b.held-b.spare, 0
-		side.workers = runtime.GOMAXPROCS(0) // the other joins wait for it
 		if err := side.make(ctx); err != nil {
 			return joinTable{}, err
 		}
@@ -125,10 +135,9 @@ func (b *Broadcast) tableFor(ctx context.Context, side *buildSide) (joinTable, e
 		if err := errors.Join(side.account.set(0), b.charge(size)); err != nil {
 			return joinTable{}, err
 		}
-		t := side.joinTable
-		b.table = &t
+		b.table.Store(new(side.joinTable))
 	}
-	return b.table.forAnother(), nil
+	return b.table.Load().forAnother(), nil
 }
 
 func (b *Broadcast) charge(n int64) error {
@@ -151,6 +160,8 @@ type broadcastSource struct {
 	Operator
 	of *Broadcast
 }
+
+func (*broadcastSource) Lasting() bool { return true }
 
 // broadcastOf is what a join's build side comes from, if it is a Broadcast.
 func broadcastOf(in Operator) *Broadcast {

@@ -1,17 +1,17 @@
 package executor
 
 import (
+	"context"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 )
 
 // collector keeps the selected rows of many batches as one, with the values of some expressions over them beside it.
@@ -91,47 +91,24 @@ func (c *collector) add(b Batch, sel []int32) error {
 	return nil
 }
 
-// spreadRowsMin is how many rows are worth several goroutines.
-const spreadRowsMin = 64 << 10
-
-// addAll keeps all rows of dense batches, which it knows beforehand: columns need not grow, and several are copied at a time. It reports false, and
-// has done nothing, where there are expressions to compute, or more strings than a column holds.
-func (c *collector) addAll(batches []Batch, workers int, x *expr.Context) (all bool, err error) {
-	if c.rows > 0 || len(c.out) > c.inputs {
-		return false, nil
+// concatenate returns the rows of dense batches as one column for each type. It removes each column from the batches once that is
+// copied, so the rows are not in memory twice. No column may have more than column.MaxData bytes of strings.
+func concatenate(ctx context.Context, q scheduler.Query, types []*tipb.FieldType, batches []Batch) ([]arrow.Array, error) {
+	if len(batches) == 1 {
+		return batches[0].Cols, nil
 	}
-	rows, data := 0, make([]int, c.inputs)
-	for _, b := range batches {
-		rows += b.Rows
-		for i, a := range b.Cols {
-			if s, ok := a.(*array.Binary); ok {
-				data[i] += len(s.ValueBytes())
-			}
+	cols, parts := make([]arrow.Array, len(types)), make([]arrow.Array, len(batches))
+	for c, ft := range types {
+		for i, b := range batches {
+			parts[i], b.Cols[c] = b.Cols[c], nil
 		}
-	}
-	if slices.Max(append(data, 0)) > column.MaxData {
-		return false, nil
-	}
-	c.rows = rows
-	fill := func(i int) {
-		c.out[i].Reserve(rows)
-		c.out[i].Data = make([]byte, 0, data[i])
-		for _, b := range batches {
-			c.out[i].AppendRows(b.Cols[i], nil)
+		all := column.NewConcatenation(column.KindOf(ft), parts)
+		if err := q.ForEach(ctx, len(parts), func(_, i int) error { all.Copy(i); return nil }); err != nil {
+			return nil, err
 		}
+		cols[c] = all.Array()
 	}
-	if rows < expr.Threshold(x, spreadRowsMin, loweredBatchRows) || workers < 2 || !x.Apply(optimization.ParallelJoin) {
-		for i := range c.out {
-			fill(i)
-		}
-		return true, nil
-	}
-	var filling errgroup.Group
-	filling.SetLimit(workers)
-	for i := range c.out {
-		filling.Go(func() error { return Guarded(func() error { fill(i); return nil }) })
-	}
-	return true, filling.Wait()
+	return cols, nil
 }
 
 // fits reports whether the strings of b have room in the columns. It may say no too early.

@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -14,6 +15,7 @@ import (
 // come once with all keys, once with the last key NULL, and so on.
 type expand struct {
 	in     Operator
+	desc   *tipb.Executor
 	fields []*tipb.FieldType
 	levels [][]expr.Expr
 	next   int // the level that is next for batch
@@ -31,7 +33,7 @@ func newExpand(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) 
 	if len(levels) == 0 || len(levels) > levelsMax {
 		return nil, &UnsupportedError{What: fmt.Sprintf("Expand with %d levels", len(levels))}
 	}
-	x := &expand{in: inputs[0], next: len(levels)}
+	x := &expand{in: inputs[0], desc: e, next: len(levels)}
 	for _, l := range levels {
 		exprs, err := compileAll(l.GetExprs(), x.in.Fields(), env)
 		if err != nil {
@@ -65,11 +67,17 @@ func (x *expand) addLevel(exprs []expr.Expr) error {
 func (x *expand) Fields() []*tipb.FieldType { return x.fields }
 func (x *expand) Close() error              { return x.in.Close() }
 
+func (x *expand) AcceptMorsels() {
+	if !slices.ContainsFunc(x.desc.Expand2.ProjExprs, func(level *tipb.ExprSlice) bool { return anyVolatile(level.GetExprs()) }) {
+		AcceptMorsels(x.in)
+	}
+}
+
 func (x *expand) Next(ctx context.Context) (Batch, error) {
 	if x.next == len(x.levels) {
 		b, err := x.in.Next(ctx)
 		if err != nil {
-			return Batch{}, err
+			return Batch{}, withCopy(err, x.desc, newExpand)
 		}
 		x.batch, x.next = b, 0
 	}

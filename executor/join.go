@@ -54,15 +54,15 @@ type hashJoin struct {
 	parallel   parallelOutput
 	mayUseTeam bool
 	probed     int
-	member     bool // this is a worker's copy of another join
+	member     bool // this is a worker's copy of another join, whose builtState it shares
 
 	split *joinSplit // what is in files; nil: none can be
 	built bool
 	// What is known of the rows that are put out depending on it: of the left ones for the kinds that put out left rows, else of those of
 	// a side that is put out whole.
-	builtState  []rowState // of the whole build side; nil: it does not matter
-	probedState []rowState // of the probe side's batch
-	tail        int        // the next build row to look at, once the probe side is done
+	builtState  sharedStates // of the whole build side; nil: it does not matter
+	probedState []rowState   // of the probe side's batch
+	tail        int          // the next build row to look at, once the probe side is done
 	done        bool
 	output      joinOutput
 	account
@@ -140,7 +140,7 @@ func (j *hashJoin) reset(env *Env) error {
 	d, build, probe := j.desc, j.build, j.probe
 	*j = hashJoin{kind: j.kind, desc: d, env: env, left: j.left, right: j.right, fields: j.fields, buildLeft: j.buildLeft,
 		nullAware: j.nullAware, build: build, probe: probe, cond: j.cond, output: j.output, account: newAccount(env)}
-	*probe = probeSide{joinSide: probe.joinSide, dense: probe.dense, groups: probe.groups[:0], pairs: probe.pairs}
+	*probe = probeSide{joinSide: probe.joinSide, input: probe.in, dense: probe.dense, groups: probe.groups[:0], pairs: probe.pairs}
 	probe.pairs.reset()
 	probe.readLate(j)
 	if err := build.reset(&j.account, env); err != nil {
@@ -205,7 +205,7 @@ func (j *hashJoin) compile(d *tipb.Join, env *Env) error {
 		b, p = p, b
 	}
 	j.probe = &probeSide{joinSide: p, dense: newCompactor(keyTypes)}
-	j.build = &buildSide{joinSide: b, keyTypes: keyTypes, rows: newCollector(b.in.Fields(), b.keys, b.refs)}
+	j.build = &buildSide{joinSide: b, keyTypes: keyTypes, rows: buildRows{collector: newCollector(b.in.Fields(), b.keys, b.refs)}}
 	return nil
 }
 
@@ -248,7 +248,7 @@ func (j *hashJoin) Next(ctx context.Context) (Batch, error) {
 			return out, nil
 		}
 	}
-	return j.nextTail()
+	return j.finishRows(ctx)
 }
 
 // prepare reads the build side.
@@ -260,8 +260,8 @@ func (j *hashJoin) prepare(ctx context.Context) error {
 	if j.split.active() {
 		return j.split.splitProbe(ctx)
 	}
-	if j.buildKept() {
-		j.builtState = make([]rowState, j.build.size)
+	if j.buildKept() && !j.member {
+		j.builtState = newSharedStates(j.build.size)
 	}
 	// Nothing can come of an empty build side where only matches are put out.
 	j.done = len(j.build.order) == 0 && !j.kind.mark && !j.kind.anti && !j.probeKept()
@@ -269,6 +269,7 @@ func (j *hashJoin) prepare(ctx context.Context) error {
 	j.pushRuntimeFilters()
 	if j.mayUseTeam = j.canProbeInParallel(); j.mayUseTeam {
 		AcceptMorsels(j.probe.in)
+		j.sliceProbe()
 	}
 	return nil
 }
@@ -299,7 +300,7 @@ func (j *hashJoin) probeNoted() bool { return j.probeKept() || !j.kind.pairs && 
 // nextProbe takes the next batch of the probe side and looks its keys up.
 func (j *hashJoin) nextProbe(ctx context.Context) error {
 	if j.mayUseTeam && j.probed >= parallelThreshold(j.env.Expr) {
-		return j.probeInParallel(ctx, j.probe.source.morsels(j.probe.in))
+		return j.probeInParallel(ctx, j.probe.source.morsels(j.probe.input))
 	}
 	b, err := j.probe.next(ctx, j.build)
 	if m := AsMorsels(err); m != nil {
@@ -324,7 +325,7 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 		j.probe.walk, j.probe.long, j.probe.state = walkSample, false, j.probedState
 	}
 	if j.cond == nil && !j.kind.pairs && j.builtState != nil && !j.probeNoted() {
-		j.probe.walk, j.probe.state = walkUnmatched, j.builtState
+		j.probe.walk, j.probe.built = walkUnmatched, j.builtState
 	}
 	return j.index.probe(ctx)
 }
@@ -395,9 +396,7 @@ func (j *hashJoin) noteMatched(p *pairs) {
 		seen = rowUnknown
 	}
 	if j.builtState != nil {
-		for _, r := range p.build {
-			j.builtState[r] |= seen
-		}
+		j.builtState.mark(p.build, seen)
 	}
 	if j.probeNoted() {
 		for _, r := range p.probe {
@@ -412,7 +411,7 @@ func (j *hashJoin) noteUnknown(p *pairs, verdicts []verdict) {
 			continue
 		}
 		if j.builtState != nil {
-			j.builtState[p.build[i]] |= rowUnknown
+			j.builtState.mark(p.build[i:i+1], rowUnknown)
 		}
 		if j.probeNoted() {
 			j.probedState[p.probe[i]] |= rowUnknown

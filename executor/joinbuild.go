@@ -1,16 +1,19 @@
 package executor
 
 import (
+	"cmp"
 	"context"
-	"io"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 )
 
 // buildSide is the side of a join that is in memory: its rows, and a table from keys to rows.
@@ -20,7 +23,8 @@ type buildSide struct {
 	*joinSide
 	joinTable
 	x       *expr.Context
-	rows    *collector
+	env     *Env
+	rows    buildRows
 	refused []bool // rows that the conditions refused; nil: none
 	account *account
 	shared  *Broadcast // nil: the table is this join's alone
@@ -28,7 +32,6 @@ type buildSide struct {
 	shortcuts func() *rangeJoin
 
 	keyTypes []*tipb.FieldType
-	workers  int        // that make the table
 	split    *joinSplit // where rows go that do not fit; nil: nowhere
 	// of a part of the build side: what other parts have, for null-aware joins.
 	elsewhere struct{ rows, nulls bool }
@@ -46,6 +49,8 @@ type joinTable struct {
 	inOrder bool    // order is 0, 1, 2 ...
 	nulls   []int32 // rows that would be in order but for a NULL key
 	sets    []*KeySet
+	// listLength is the number of rows with the key of an average row; 0 if starts is nil.
+	listLength float64
 	// shortcut tells which rows of a key a row may be a pair with; nil: all.
 	shortcut *rangeIndex
 
@@ -63,7 +68,8 @@ func (t joinTable) forAnother() joinTable {
 // reset empties the side, whose memory is charged to an account.
 func (b *buildSide) reset(to *account, env *Env) (err error) {
 	b.rows.truncate()
-	*b = buildSide{joinSide: b.joinSide, keyTypes: b.keyTypes, rows: b.rows, x: env.Expr, account: to, workers: env.Parallel.Width()}
+	*b = buildSide{joinSide: b.joinSide, keyTypes: b.keyTypes, rows: buildRows{collector: b.rows.collector}, x: env.Expr, env: env,
+		account: to}
 	if len(b.keyTypes) > 0 {
 		b.grouper, err = agg.NewGrouperFor(b.keyTypes, b.x)
 	}
@@ -81,27 +87,17 @@ func (b *buildSide) load(ctx context.Context) (err error) {
 
 // make reads the side and makes the table.
 func (b *buildSide) make(ctx context.Context) error {
-	if given := broadcastOf(b.in); given != nil && b.filter == nil {
-		if all, err := b.rows.addAll(given.batches, b.workers, b.x); all || err != nil {
-			if err == nil {
-				err = b.finish(ctx)
-			}
-			return err
-		}
-	}
-	for {
-		batch, err := b.in.Next(ctx)
-		if err == io.EOF {
-			break
-		}
-		if err != nil {
-			return err
-		}
-		if err := b.add(batch); err != nil {
-			return err
-		}
+	in := ReadInParallel(b.in, b.env)
+	err := EachBatch(ctx, &in, func(batch Batch) error { return b.add(batch, in.Lasting()) })
+	if err = cmp.Or(err, in.stop()); err != nil {
+		return err
 	}
 	return b.finish(ctx)
+}
+
+// workers are those that make the table. There is one for each parallelMinRows rows.
+func (b *buildSide) workers() scheduler.Query {
+	return b.env.workersFor(optimization.ParallelJoin).AtMost(b.rows.count/parallelThreshold(b.x) + 1)
 }
 
 // finish makes the table of the rows that were collected.
@@ -109,16 +105,20 @@ func (b *buildSide) finish(ctx context.Context) error {
 	if b.split.active() {
 		return b.split.finishBuild()
 	}
-	b.cols, b.size, b.generation = b.rows.columns(), b.rows.rows, column.NewGeneration()
-	keys, err := b.converted(b.rows.values())
+	all, err := b.rows.concatenate(ctx, b.workers())
+	if err != nil {
+		return err
+	}
+	b.cols, b.size, b.generation = all.Cols[:b.rows.inputs], all.Rows, column.NewGeneration()
+	keys, err := b.converted(b.rows.keysOf(all))
 	if err != nil {
 		return err
 	}
 	if err := b.index(ctx, keys); err != nil {
 		return err
 	}
-	if b.hasLongLists(expr.Threshold(b.x, rangeJoinCandidatesMin, 2)) {
-		if err := b.shortcuts().index(ctx, &b.joinTable); err != nil {
+	if b.measureLists(); b.hasLongLists(expr.Threshold(b.x, rangeJoinCandidatesMin, 2)) {
+		if err := b.shortcuts().index(ctx, b.workers(), &b.joinTable); err != nil {
 			return err
 		}
 	}
@@ -132,7 +132,8 @@ func (b *buildSide) finish(ctx context.Context) error {
 	return b.split.finishBuild()
 }
 
-func (b *buildSide) add(batch Batch) error {
+// add collects a batch. lasting means that its columns stay valid.
+func (b *buildSide) add(batch Batch, lasting bool) error {
 	passed := batch.Sel
 	if b.filter != nil {
 		var err error
@@ -150,24 +151,33 @@ func (b *buildSide) add(batch Batch) error {
 	if err := b.rows.eval(batch); err != nil {
 		return err
 	}
-	if b.split.possible() && !b.rows.fits(batch) {
+	if !b.rows.fits(batch) {
+		if !b.split.possible() {
+			return errColumnTooLarge()
+		}
 		if err := b.split.splitBuild(); err != nil {
 			return err
 		}
 	}
-	if err := b.rows.add(batch, batch.Sel); err != nil {
+	few := parallelThreshold(b.x)
+	if lasting {
+		few = min(few, PipelineRowsMax)
+	}
+	if err := b.rows.add(batch, lasting, few); err != nil {
 		return err
 	}
 	return b.charge()
 }
+
+// tableRowBytes estimates the memory of a table for each of its rows.
+const tableRowBytes = 32
 
 // charge accounts for the rows, and for their table where that can be helped.
 func (b *buildSide) charge() error {
 	if !b.split.possible() {
 		return b.account.set(b.rows.bytes())
 	}
-	const perRow = 32
-	tight, err := b.account.resize(b.rows.bytes() + int64(perRow*b.rows.rows) + b.split.parts.bytes())
+	tight, err := b.account.resize(b.rows.bytes() + int64(tableRowBytes*b.rows.count) + b.split.parts.bytes())
 	if !tight {
 		return err
 	}
@@ -176,7 +186,7 @@ func (b *buildSide) charge() error {
 
 // refuse marks the selected rows of batch that are not in passed; both ascend. They come next in the collector.
 func (b *buildSide) refuse(batch Batch, passed []int32) {
-	from := b.rows.rows
+	from := b.rows.count
 	b.refused = append(b.refused, make([]bool, from+batch.Len()-len(b.refused))...)
 	for i := range batch.Len() {
 		if len(passed) > 0 && int(passed[0]) == batch.Row(i) {
@@ -188,60 +198,88 @@ func (b *buildSide) refuse(batch Batch, passed []int32) {
 }
 
 // index fills the table.
-func (b *buildSide) index(ctx context.Context, keys []arrow.Array) error {
-	b.chooseRows(keys)
-	rows := b.order
-	if b.grouper == nil {
-		b.starts = []int32{0, int32(len(rows))}
-		return nil
-	}
-	if len(rows) < b.rows.rows {
-		keys = gatherAll(nil, keys, rows)
+func (b *buildSide) index(ctx context.Context, keys []arrow.Array) (err error) {
+	rows := b.size
+	if b.inOrder = len(b.refused) == 0 && !slices.ContainsFunc(keys, hasNulls); !b.inOrder {
+		if keys, err = b.chooseRows(ctx, keys); err != nil {
+			return err
+		}
+		rows = len(b.order)
 	}
 	for _, a := range keys {
-		b.sets = append(b.sets, newKeySet(a, expr.Threshold(b.x, keySetMax, loweredBatchRows)))
+		set, err := newKeySet(ctx, b.workers(), b.x, a)
+		if err != nil {
+			return err
+		}
+		b.sets = append(b.sets, set)
 	}
-	b.grouper.Workers = b.workers
-	ids, err := b.grouper.Index(keys, len(rows), ctx.Err)
-	if err != nil {
+	lists := agg.RowLists{}
+	if b.grouper == nil {
+		lists.Starts = []int32{0, int32(rows)}
+	} else if lists, err = b.grouper.Index(ctx, b.workers(), keys, rows); err != nil {
 		return err
 	}
-	if b.grouper.Len() == len(rows) {
-		return nil // key number i is that of rows[i]
-	}
-	b.starts = make([]int32, b.grouper.Len()+1)
-	for _, id := range ids {
-		b.starts[id+1]++
-	}
-	for g := range b.grouper.Len() {
-		b.starts[g+1] += b.starts[g]
-	}
-	at := append([]int32(nil), b.starts...)
-	b.order, b.inOrder = make([]int32, len(rows)), false
-	for i, id := range ids {
-		b.order[at[id]] = rows[i]
-		at[id]++
+	b.starts = lists.Starts
+	switch chosen := b.order; {
+	case lists.Rows != nil && b.inOrder:
+		b.order, b.inOrder = lists.Rows, false
+	case lists.Rows != nil:
+		b.order = lists.Rows
+		return b.eachRange(ctx, rows, func(_, from, to int) {
+			for i, r := range b.order[from:to] {
+				b.order[from+i] = chosen[r]
+			}
+		})
+	case b.inOrder:
+		b.order = column.Uninitialized[int32](rows)
+		return b.eachRange(ctx, rows, func(_, from, to int) {
+			for r := from; r < to; r++ {
+				b.order[r] = int32(r)
+			}
+		})
 	}
 	return nil
 }
 
-// chooseRows puts the rows that can match into order, and those that a NULL keeps from it into nulls.
-func (b *buildSide) chooseRows(keys []arrow.Array) {
-	hasNulls := slices.ContainsFunc(keys, func(a arrow.Array) bool { return a.NullN() > 0 })
-	if len(b.refused) == 0 && !hasNulls {
-		b.order, b.inOrder = rowNumbers(b.rows.rows), true
-		return
+// eachRange divides [0, n) into ranges of parallelThreshold rows, and calls f for them in parallel.
+func (b *buildSide) eachRange(ctx context.Context, n int, f func(i, from, to int)) error {
+	size := parallelThreshold(b.x)
+	if n <= size {
+		f(0, 0, n)
+		return nil
 	}
-	for r := range int32(b.rows.rows) {
-		switch {
-		case int(r) < len(b.refused) && b.refused[r]:
-		case anyNull(keys, int(r)):
-			b.nulls = append(b.nulls, r)
-		default:
-			b.order = append(b.order, r)
-		}
-	}
+	return b.workers().ForEach(ctx, (n+size-1)/size, func(_, i int) error {
+		f(i, i*size, min((i+1)*size, n))
+		return nil
+	})
 }
+
+// chooseRows puts the rows that can match into order, and those that a NULL keeps from it into nulls. It returns the keys of the
+// former.
+func (b *buildSide) chooseRows(ctx context.Context, keys []arrow.Array) ([]arrow.Array, error) {
+	n := max(b.size-1, 0)/parallelThreshold(b.x) + 1
+	chosen, nulls, batches := make([][]int32, n), make([][]int32, n), make([]Batch, n)
+	err := b.eachRange(ctx, b.size, func(i, from, to int) {
+		rows := make([]int32, 0, to-from)
+		for r := from; r < to; r++ {
+			switch {
+			case r < len(b.refused) && b.refused[r]:
+			case anyNull(keys, r):
+				nulls[i] = append(nulls[i], int32(r))
+			default:
+				rows = append(rows, int32(r))
+			}
+		}
+		chosen[i], batches[i].Cols = rows, gatherAll(nil, keys, rows)
+	})
+	if err != nil {
+		return nil, err
+	}
+	b.order, b.nulls = slices.Concat(chosen...), slices.Concat(nulls...)
+	return concatenate(ctx, b.workers(), b.keyTypes, batches)
+}
+
+func hasNulls(a arrow.Array) bool { return a.NullN() > 0 }
 
 func anyNull(cols []arrow.Array, row int) bool {
 	for _, c := range cols {
@@ -263,4 +301,101 @@ func (b *buildSide) matches(g int32) []int32 {
 // unknownWith reports whether a probe key that equals no key compares as unknown with some: a NULL with any, any with NULL.
 func (b *buildSide) unknownWith(probeIsNull bool) bool {
 	return len(b.nulls) > 0 || b.elsewhere.nulls || (probeIsNull && (len(b.order) > 0 || b.elsewhere.rows))
+}
+
+// buildRows are the rows of a build side before it has a table. The first are copied to the collector, whose memory a small join
+// reuses. The others stay in their batches, until workers concatenate all of them.
+type buildRows struct {
+	*collector
+	batches []Batch // dense and lasting, with the columns of the collector
+	count   int     // rows of both
+	held    int64   // bytes of batches
+	strings []int   // bytes in each column of batches, and of the collector before them
+}
+
+// batchOverhead is the memory of a column of a batch, beside its values.
+const batchOverhead = 256
+
+func (r *buildRows) bytes() int64 { return r.collector.bytes() + r.held }
+
+// fits reports whether the strings of b, which eval has seen, have room in the columns.
+func (r *buildRows) fits(b Batch) bool {
+	for c, out := range r.out {
+		size := len(out.Data)
+		if r.strings != nil {
+			size = r.strings[c]
+		}
+		if s, ok := r.columnOf(b, c).(*array.Binary); ok && size+len(s.ValueBytes()) > column.MaxData {
+			return false
+		}
+	}
+	return true
+}
+
+// columnOf returns the values that b, which eval has seen, has for column c of the collector.
+func (r *buildRows) columnOf(b Batch, c int) arrow.Array {
+	if c < r.inputs {
+		return b.Cols[c]
+	}
+	return r.evals[slices.Index(r.places, c)]
+}
+
+// add keeps the rows of b, which eval has seen. The collector takes them if it then has at most few.
+func (r *buildRows) add(b Batch, lasting bool, few int) error {
+	if r.count += b.Len(); r.count <= few && r.batches == nil {
+		return r.collector.add(b, b.Sel)
+	}
+	for c := len(r.strings); c < len(r.out); c++ {
+		r.strings = append(r.strings, len(r.out[c].Data))
+	}
+	kept := Batch{Cols: make([]arrow.Array, len(r.out)), Rows: b.Len()}
+	for c := range kept.Cols {
+		a := r.columnOf(b, c)
+		if !lasting || b.Sel != nil || c >= r.inputs || column.IsEncoded(a) {
+			copied := column.NewBuilder(r.out[c].Type, 0)
+			copied.AppendRows(a, b.Sel)
+			a = copied.Array()
+		}
+		if s, ok := a.(*array.Binary); ok {
+			r.strings[c] += len(s.ValueBytes())
+		}
+		kept.Cols[c], r.held = a, r.held+column.SizeOf(a)+batchOverhead
+	}
+	r.batches = append(r.batches, kept)
+	return nil
+}
+
+// all returns the rows as batches.
+func (r *buildRows) all() []Batch {
+	if r.rows == 0 && r.batches != nil {
+		return r.batches
+	}
+	return append([]Batch{{Cols: arrays(r.out), Rows: r.rows}}, r.batches...)
+}
+
+// concatenate returns the rows as one batch.
+func (r *buildRows) concatenate(ctx context.Context, q scheduler.Query) (all Batch, err error) {
+	if r.batches == nil {
+		return Batch{Cols: arrays(r.out), Rows: r.rows}, nil
+	}
+	all.Cols, err = concatenate(ctx, q, r.types(), r.all())
+	r.collector.reset()
+	all.Rows = r.count
+	r.batches, r.held = []Batch{all}, column.Size(all)
+	return all, err
+}
+
+// keysOf returns the keys in a batch with the columns of the collector.
+func (r *buildRows) keysOf(b Batch) []arrow.Array {
+	keys := make([]arrow.Array, len(r.places))
+	for i, at := range r.places {
+		keys[i] = b.Cols[at]
+	}
+	return keys
+}
+
+// reset forgets the rows and gives their memory back.
+func (r *buildRows) reset() {
+	r.collector.reset()
+	*r = buildRows{collector: r.collector}
 }

@@ -254,7 +254,7 @@ func (x *nullAwareIndex) pair(ctx context.Context, t *operandTable, row, group i
 			continue
 		}
 		candidate := j.build.order[at]
-		if j.buildLeft && j.builtState[candidate]&decided != 0 {
+		if j.buildLeft && j.builtState.of(candidate)&decided != 0 {
 			*link = entry.next
 			continue
 		}

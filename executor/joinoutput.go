@@ -194,15 +194,15 @@ func (j *hashJoin) marks(rows []rowState) arrow.Array {
 	return b.Detach()
 }
 
-// nextTail puts out rows of the build side by their state.
-func (j *hashJoin) nextTail() (Batch, error) {
-	if !j.buildKept() {
-		return Batch{}, io.EOF
-	}
+// nextTail puts out the next rows of the build side by their state, up to the row end.
+func (j *hashJoin) nextTail(end int) (Batch, error) {
 	var rows []int32
-	for ; j.tail < len(j.builtState) && len(rows) < batchRows(j.env.Expr); j.tail++ {
-		if j.wanted(j.builtState[j.tail]) {
-			rows = append(rows, int32(j.tail))
+	var states []rowState
+	for most := batchRows(j.env.Expr); j.tail < end && len(rows) < most; j.tail++ {
+		if s := j.builtState.of(int32(j.tail)); j.wanted(s) {
+			if rows = append(rows, int32(j.tail)); j.kind.mark {
+				states = append(states, s)
+			}
 		}
 	}
 	if len(rows) == 0 {
@@ -212,8 +212,8 @@ func (j *hashJoin) nextTail() (Batch, error) {
 		return j.padded(j.build.columns(), rows, !j.buildLeft), nil
 	}
 	cols := j.output.gather(make([]arrow.Array, 0, len(j.fields)), j.build.columns(), rows)
-	if j.kind.mark { // all rows are wanted: they are consecutive
-		cols = append(cols, j.marks(j.builtState[rows[0]:][:len(rows)]))
+	if j.kind.mark {
+		cols = append(cols, j.marks(states))
 	}
 	return Batch{Cols: cols, Rows: len(rows)}, nil
 }

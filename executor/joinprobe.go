@@ -17,6 +17,7 @@ type probeSide struct {
 	early  []int // the columns that keys and conditions read
 	few    probePrefilter
 	source batchSource
+	input  Operator // in, or its slices
 	cols   []arrow.Array
 	// What is done with the columns, of which that of the probe side numbered 0 is the one numbered first.
 	output *joinOutput
@@ -33,8 +34,9 @@ type probeSide struct {
 	pairs  pairs
 	short  *rangeJoin // that are ready for the batch; nil: there are none
 	walk   walk
-	long   bool       // the sample has left out candidates
-	state  []rowState // of the rows, for the walk after the sample; of the build rows for walkUnmatched
+	long   bool         // the sample has left out candidates
+	state  []rowState   // of the rows, for the walk after the sample
+	built  sharedStates // of the build rows, for walkUnmatched
 	// unknown: the candidates are those that compare as unknown, of a null-aware join.
 	unknown bool
 	lists   [][]int32 // candidates of each selected row in that case
@@ -87,7 +89,7 @@ func (p *probeSide) readLate(j *hashJoin) {
 // next reads a batch; of a scan that waits, the columns that start needs.
 func (p *probeSide) next(ctx context.Context, build *buildSide) (Batch, error) {
 	if p.scan == nil {
-		return p.source.next(ctx, p.in)
+		return p.source.next(ctx, p.input)
 	}
 	b, err := p.few.next(ctx, p.scan, build)
 	if err != nil {
@@ -253,7 +255,7 @@ func (p *probeSide) candidates(i int, build *buildSide) []int32 {
 		p.long = true
 		return list[len(list)/2:][:1] // the least likely to be at the edge of a range
 	case p.walk == walkRest && len(list) <= fewCandidates,
-		p.walk == walkUnmatched && len(list) > 0 && p.state[list[len(list)-1]]&rowMatched != 0:
+		p.walk == walkUnmatched && len(list) > 0 && p.built.of(list[len(list)-1])&rowMatched != 0:
 		return nil
 	}
 	return list

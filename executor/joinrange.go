@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 )
 
 // rangeJoin implements the range join and the disjunctive join (optimization.RangeJoin). It finds the candidates of a probe row by
@@ -85,35 +86,37 @@ func (s *joinSides) disjunctEqualities(c *tipb.Expr) (list []*sideComparison) {
 }
 
 // hasLongLists reports whether a build row shares its key with more than threshold rows on average.
-func (t *joinTable) hasLongLists(threshold int) bool {
-	pairs := 0.0
+func (t *joinTable) hasLongLists(threshold int) bool { return t.listLength > float64(threshold) }
+
+// measureLists sets listLength.
+func (t *joinTable) measureLists() {
+	pairs := int64(0)
 	for g := 1; g < len(t.starts); g++ {
-		n := float64(t.starts[g] - t.starts[g-1])
+		n := int64(t.starts[g] - t.starts[g-1])
 		pairs += n * n
 	}
-	return pairs > float64(threshold)*float64(len(t.order))
+	t.listLength = float64(pairs) / float64(max(len(t.order), 1))
 }
 
 // index builds the rangeIndex of t. It does nothing if s is nil or a build-side expression fails to evaluate.
-func (s *rangeJoin) index(ctx context.Context, t *joinTable) error {
+func (s *rangeJoin) index(ctx context.Context, q scheduler.Query, t *joinTable) (err error) {
 	if s == nil || slices.ContainsFunc(s.list, func(c *sideComparison) bool {
 		return !c.build.eval(Batch{Cols: t.cols, Rows: t.size})
 	}) {
 		return nil
 	}
-	sorter := &radixSorter{stop: &interrupt{ctx: ctx}}
 	t.shortcut = &rangeIndex{}
 	optimization.RangeJoin.Applied()
 	if s.disjunctive {
-		s.indexDisjuncts(t, sorter)
+		err = s.indexDisjuncts(ctx, q, t)
 	} else {
-		s.indexRanges(t, sorter)
+		err = s.indexRanges(ctx, q, t)
 	}
 	for _, c := range s.list {
 		t.shortcut.hasNulls = t.shortcut.hasNulls || c.build.valid != nil
 		c.build = normalizedKeys{} // release the keys of all build rows
 	}
-	return sorter.stop.err
+	return err
 }
 
 // sortedBy returns rows sorted by normalized key, reusing items. With dropsNulls it omits the rows whose value is NULL.
@@ -128,35 +131,43 @@ func (s *normalizedKeys) sortedBy(rows []int32, sorter *radixSorter, items []key
 	return items
 }
 
-func (s *rangeJoin) indexDisjuncts(t *joinTable, sorter *radixSorter) {
-	var items []keyedRow
-	for _, c := range s.list {
-		items = c.build.sortedBy(t.order, sorter, items, true)
+func (s *rangeJoin) indexDisjuncts(ctx context.Context, q scheduler.Query, t *joinTable) error {
+	t.shortcut.keys, t.shortcut.rows = make([][]uint64, len(s.list)), make([][]int32, len(s.list))
+	return q.ForEach(ctx, len(s.list), func(_, k int) error {
+		sorter := &radixSorter{stop: &interrupt{ctx: ctx}}
+		items := s.list[k].build.sortedBy(t.order, sorter, nil, true)
 		keys, rows := make([]uint64, len(items)), make([]int32, len(items))
 		for i, it := range items {
 			keys[i], rows[i] = it.key, it.row
 		}
-		t.shortcut.keys, t.shortcut.rows = append(t.shortcut.keys, keys), append(t.shortcut.rows, rows)
-	}
+		t.shortcut.keys[k], t.shortcut.rows[k] = keys, rows
+		return sorter.stop.err
+	})
 }
 
-func (s *rangeJoin) indexRanges(t *joinTable, sorter *radixSorter) {
+// indexRanges gives each task an equal share of the keys.
+func (s *rangeJoin) indexRanges(ctx context.Context, q scheduler.Query, t *joinTable) error {
 	for range s.list {
-		t.shortcut.keys = append(t.shortcut.keys, make([]uint64, len(t.order)))
+		t.shortcut.keys = append(t.shortcut.keys, column.Uninitialized[uint64](len(t.order)))
 	}
 	t.inOrder = false
-	var items []keyedRow
-	for g := 1; g < len(t.starts); g++ {
-		from, to := t.starts[g-1], t.starts[g]
-		rows := t.order[from:to]
-		items = s.list[0].build.sortedBy(rows, sorter, items, false)
-		for i, it := range items {
-			rows[i] = it.row
+	keys, tasks := len(t.starts)-1, q.Width()*morselsPerWorker
+	return q.ForEach(ctx, tasks, func(_, task int) error {
+		var items []keyedRow
+		sorter := &radixSorter{stop: &interrupt{ctx: ctx}}
+		for g := keys * task / tasks; g < keys*(task+1)/tasks; g++ {
+			from, to := t.starts[g], t.starts[g+1]
+			rows := t.order[from:to]
+			items = s.list[0].build.sortedBy(rows, sorter, items, false)
+			for i, it := range items {
+				rows[i] = it.row
+			}
+			for k, c := range s.list {
+				c.putBounds(t.shortcut.keys[k][from:to], rows)
+			}
 		}
-		for k, c := range s.list {
-			c.putBounds(t.shortcut.keys[k][from:to], rows)
-		}
-	}
+		return sorter.stop.err
+	})
 }
 
 // putBounds fills bounds with the prefix maxima of the rows' keys if the build value must be greater, else with the suffix minima.

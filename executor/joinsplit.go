@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -25,9 +27,10 @@ type joinSplit struct {
 
 	parts   *partitions // of the side being read
 	sides   [2][]*spill.Run
+	peaks   [fanOut]int64 // of the memory of each pair
 	started bool
 	next    int       // the pair that comes next
-	part    *hashJoin // the pair being joined
+	part    *pairJoin // the pair being joined by the statement's goroutine
 }
 
 // Places of sides.
@@ -51,12 +54,14 @@ func (s *joinSplit) splitBuild() (err error) {
 			return err
 		}
 	}
-	keys, err := b.converted(b.rows.values())
-	if err != nil {
-		return err
-	}
-	if err := s.parts.add(s.useful(keys)); err != nil {
-		return err
+	for _, rows := range b.rows.all() {
+		keys, err := b.converted(b.rows.keysOf(rows))
+		if err != nil {
+			return err
+		}
+		if err := s.parts.add(s.useful(Batch{Cols: rows.Cols[:b.rows.inputs], Rows: rows.Rows}, keys)); err != nil {
+			return err
+		}
 	}
 	b.rows.reset()
 	b.refused = nil // the conditions are looked at again
@@ -65,10 +70,9 @@ func (s *joinSplit) splitBuild() (err error) {
 
 // useful selects the rows of the build side but for those that no result depends on: they have NULL in a key and are not
 // put out themselves.
-func (s *joinSplit) useful(keys []arrow.Array) (Batch, []arrow.Array) {
+func (s *joinSplit) useful(all Batch, keys []arrow.Array) (Batch, []arrow.Array) {
 	b := s.join.build
-	all := Batch{Cols: b.rows.columns(), Rows: b.rows.rows}
-	if !slices.ContainsFunc(keys, func(a arrow.Array) bool { return a.NullN() > 0 }) {
+	if !slices.ContainsFunc(keys, hasNulls) {
 		b.elsewhere.rows = b.elsewhere.rows || all.Rows > 0
 		return all, keys
 	}
@@ -145,66 +149,119 @@ func (s *joinSplit) addProbe(b Batch) (err error) {
 	return s.join.set(s.parts.bytes())
 }
 
-// nextBatch gives the results of one pair after another.
-func (s *joinSplit) nextBatch(ctx context.Context) (Batch, error) {
-	for {
-		if s.part == nil {
-			if s.next == fanOut {
-				return Batch{}, io.EOF
-			}
-			if err := s.open(); err != nil {
-				return Batch{}, err
-			}
-			continue
-		}
-		b, err := s.part.Next(ctx)
-		if err != io.EOF {
+// nextBatch gives the results of one pair after another. Workers join several at a time if memory allows it.
+func (s *joinSplit) nextBatch(ctx context.Context) (b Batch, err error) {
+	for j := s.join; err == nil; {
+		if b, err = j.parallel.next(ctx); !errors.Is(err, io.EOF) {
 			return b, err
 		}
-		if err := s.closePart(); err != nil {
-			return Batch{}, err
+		if s.part != nil {
+			if b, err = s.part.Next(ctx); !errors.Is(err, io.EOF) {
+				return b, err
+			}
+			err, s.part = s.part.Close(), nil
+			continue
 		}
+		if s.next == fanOut {
+			break
+		}
+		if width := s.pairsAtOnce(); width > 1 {
+			err = j.parallel.start(ctx, s.morsels(width), s.env, optimization.ParallelJoin)
+			continue
+		}
+		s.part, err = s.open(s.next, s.env)
+		s.next++
 	}
+	if errors.Is(err, io.EOF) { // no worker runs
+		s.join.peak = max(s.join.peak, slices.Max(s.peaks[:]))
+	}
+	return Batch{}, err
 }
 
-// open begins the next pair, if it has rows.
-func (s *joinSplit) open() error {
-	build, probe := s.sides[sideBuild][s.next], s.sides[sideProbe][s.next]
+// pairsAtOnce returns how many of the remaining pairs have room for their tables in a quarter of the query's memory.
+func (s *joinSplit) pairsAtOnce() int {
+	if !s.join.canUseWorkers() {
+		return 1
+	}
+	largest := int64(1)
+	for _, run := range s.sides[sideBuild][s.next:] {
+		largest = max(largest, run.RawBytes()+run.Rows()*int64(tableRowBytes+8*len(s.join.build.in.Fields())))
+	}
+	return int(min(s.env.Memory.Share(2*spillAbove, math.MaxInt64)/largest, int64(fanOut-s.next)))
+}
+
+// morsels hands over the remaining pairs. A pair that does not fit after all is split again by its worker.
+func (s *joinSplit) morsels(width int) *Morsels {
+	next := s.next
+	s.next = fanOut
+	return &Morsels{fields: s.join.fields, width: width, next: func(context.Context) (morsel, error) {
+		pair := next
+		if next++; pair >= fanOut {
+			return morsel{}, io.EOF
+		}
+		return morsel{open: func(w *Worker) (Operator, error) {
+			env := *w.Env
+			env.Spill = s.env.Spill
+			part, err := s.open(pair, &env)
+			if err != nil {
+				return nil, err
+			}
+			part.retains = true
+			return part, nil
+		}}, nil
+	}}
+}
+
+// pairJoin joins a pair of files, and removes them when it is closed.
+type pairJoin struct {
+	Operator
+	split   *joinSplit
+	pair    int
+	retains bool // its batches are lasting
+}
+
+// open begins a pair. It may be called for different pairs concurrently.
+func (s *joinSplit) open(pair int, env *Env) (*pairJoin, error) {
+	build, probe := s.sides[sideBuild][pair], s.sides[sideProbe][pair]
 	if build.Rows()+probe.Rows() == 0 {
-		s.next++
-		return nil
+		return &pairJoin{Operator: NewValues(s.join.fields), split: s, pair: pair}, nil
 	}
 	b, err := newRunSource(s.join.build.in.Fields(), build)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	p, err := newRunSource(s.join.probe.in.Fields(), probe)
 	if err != nil {
-		return errors.Join(err, b.Close())
+		return nil, errors.Join(err, b.Close())
 	}
 	inputs := []Operator{p, b}
 	if s.join.buildLeft {
 		inputs = []Operator{b, p}
 	}
-	part, err := newHashJoin(s.desc, inputs, s.env)
+	part, err := newHashJoin(s.desc, inputs, env)
 	if err != nil {
-		return errors.Join(err, closeAll(inputs))
+		return nil, errors.Join(err, closeAll(inputs))
 	}
 	part.output.need = s.join.output.need
 	part.split.depth = s.depth + 1
 	part.build.elsewhere = s.join.build.elsewhere
-	s.part = part
-	return nil
+	return &pairJoin{Operator: part, split: s, pair: pair}, nil
 }
 
-// closePart ends a pair and removes its files.
-func (s *joinSplit) closePart() error {
-	s.join.peak = max(s.join.peak, s.part.peak)
-	err := s.part.Close()
-	s.part = nil
-	err = errors.Join(err, s.sides[sideBuild][s.next].Remove(), s.sides[sideProbe][s.next].Remove())
-	s.next++
-	return err
+func (p *pairJoin) Next(ctx context.Context) (Batch, error) {
+	b, err := p.Operator.Next(ctx)
+	if err == nil && p.retains {
+		b = retain(b, p.Operator)
+	}
+	return b, err
+}
+
+func (p *pairJoin) Close() error {
+	s := p.split
+	if j, ok := p.Operator.(*hashJoin); ok {
+		s.peaks[p.pair] = j.peak
+	}
+	return errors.Join(p.Operator.Close(), s.sides[sideBuild][p.pair].Remove(), s.sides[sideProbe][p.pair].Remove())
 }
 
 func (s *joinSplit) close() error {

@@ -28,6 +28,8 @@ type Morsels struct {
 	width int
 	// kept says that the consumer holds the results in memory anyway, so that morsels may buffer many more of them.
 	kept bool
+	// dense has the workers copy the selected rows of each result.
+	dense bool
 	// ended are called by the statement's goroutine once no worker runs, also after an error.
 	ended []func()
 }
@@ -122,6 +124,9 @@ func (s *batchSource) morsels(in Operator) *Morsels {
 // be copied before they are passed to another goroutine.
 type Lasting interface{ Lasting() bool }
 
+// IsLasting reports whether the last batch of op stays valid.
+func IsLasting(op Operator) bool { return hasStableBatches(op) }
+
 func hasStableBatches(op Operator) bool {
 	l, ok := op.(Lasting)
 	return ok && l.Lasting()
@@ -174,4 +179,64 @@ func (o *parallelOutput) close() error {
 	t := o.team
 	o.team = nil
 	return t.close()
+}
+
+// ParallelReader is for a consumer that keeps the rows of an operator. It runs the operator's pipelines to their last stage, so
+// that the workers also copy the batches.
+type ParallelReader struct {
+	Operator
+	env *Env
+	out parallelOutput
+}
+
+// ReadInParallel wraps op before its first batch.
+func ReadInParallel(op Operator, env *Env) ParallelReader {
+	AcceptMorsels(op)
+	return ParallelReader{Operator: op, env: env}
+}
+
+// AcceptMorsels may be called at any time. A pipeline that is running continues to return batches.
+func (r *ParallelReader) AcceptMorsels() { r.out.accepted = true }
+
+// Lasting implements Lasting.
+func (r *ParallelReader) Lasting() bool { return r.out.team != nil || hasStableBatches(r.Operator) }
+
+// Next implements Operator.
+func (r *ParallelReader) Next(ctx context.Context) (Batch, error) {
+	for {
+		if b, err := r.out.next(ctx); !errors.Is(err, io.EOF) {
+			return b, err
+		}
+		b, err := r.Operator.Next(ctx)
+		m := AsMorsels(err)
+		if m == nil || r.out.accepted {
+			return b, err
+		}
+		m.kept, m.dense = true, true
+		r.out.team = newWorkerTeam(ctx, m, r.env)
+	}
+}
+
+func (r *ParallelReader) stop() error { return r.out.close() }
+
+// Close implements Operator.
+func (r *ParallelReader) Close() error { return errors.Join(r.stop(), r.Operator.Close()) }
+
+// MorselsOf returns batches that stay valid and are charged already as a pipeline. It returns nil if they have too few rows.
+func MorselsOf(fields []*tipb.FieldType, batches []Batch, env *Env) *Morsels {
+	rows := 0
+	for _, b := range batches {
+		rows += b.Len()
+	}
+	if rows < parallelThreshold(env.Expr) || !env.runsPipelines(optimization.ParallelJoin) {
+		return nil
+	}
+	return &Morsels{fields: fields, next: func(context.Context) (morsel, error) {
+		if len(batches) == 0 {
+			return morsel{}, io.EOF
+		}
+		first := batches[0]
+		batches = batches[1:]
+		return morsel{open: func(*Worker) (Operator, error) { return NewValues(fields, first), nil }}, nil
+	}}
 }

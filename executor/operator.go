@@ -53,6 +53,8 @@ type Env struct {
 	Spill *spill.Dir
 	// Parallel is the query's share of the idle cores. The zero value keeps all work on the caller's goroutine.
 	Parallel scheduler.Query
+	// Slot, if not nil, is that of the goroutine that runs the operators. They release it while they wait for other requests.
+	Slot *scheduler.Slot
 	// Sequential forbids parallel pipelines, which read their input ahead. Loops over rows in memory may still use Parallel.
 	Sequential bool
 	// ScanWorker, if not nil, lets a partial aggregation share its groups with the other workers of its scan.

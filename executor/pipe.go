@@ -256,9 +256,20 @@ func NewUnion(types []*tipb.FieldType, children ...Operator) Operator {
 func (u *union) Fields() []*tipb.FieldType { return u.types }
 func (u *union) Close() error              { return closeAll(u.children) }
 
+func (u *union) Lasting() bool { return u.at < len(u.children) && hasStableBatches(u.children[u.at]) }
+
+func (u *union) AcceptMorsels() {
+	for _, child := range u.children {
+		AcceptMorsels(child)
+	}
+}
+
 func (u *union) Next(ctx context.Context) (Batch, error) {
 	for u.at < len(u.children) {
 		b, err := u.children[u.at].Next(ctx)
+		if m := AsMorsels(err); m != nil {
+			m.Then(func(_ *Worker, in Operator) (Operator, error) { return NewUnion(u.types, in), nil })
+		}
 		if err != io.EOF {
 			return b, err
 		}

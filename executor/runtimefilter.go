@@ -1,10 +1,15 @@
 package executor
 
 import (
+	"context"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/scheduler"
 )
 
 // Narrower is an operator that accepts a runtime filter (sideways information passing). A hash join passes the keys of its build
@@ -69,29 +74,29 @@ const keySetMax = 1 << 14
 func orderedUint64(v int64) uint64 { return uint64(v) ^ 1<<63 }
 
 // newKeySet returns the set of a column without NULLs. It returns nil if the column is empty or has an unsupported type.
-func newKeySet(a arrow.Array, limit int) *KeySet {
-	switch a := a.(type) {
-	case *array.Int64:
-		return keySetOf(a.Int64Values(), limit, orderedUint64)
-	case *array.Uint64:
-		return keySetOf(a.Uint64Values(), limit, func(v uint64) uint64 { return v })
+func newKeySet(ctx context.Context, q scheduler.Query, x *expr.Context, a arrow.Array) (*KeySet, error) {
+	set := KeySet{isRange: a.Len() > expr.Threshold(x, keySetMax, loweredBatchRows)}
+	words, _ := agg.IntegersOf(a)
+	if len(words) == 0 {
+		return nil, nil
 	}
-	return nil
-}
-
-func keySetOf[T int64 | uint64](list []T, limit int, normalize func(T) uint64) *KeySet {
-	switch {
-	case len(list) == 0:
-		return nil
-	case len(list) > limit:
-		return &KeySet{[]uint64{normalize(slices.Min(list)), normalize(slices.Max(list))}, true}
+	if set.isRange {
+		r, err := agg.RangeOf(ctx, q, x, a)
+		if err != nil {
+			return nil, err
+		}
+		words = []uint64{r.Low, r.High}
 	}
-	keys := make([]uint64, len(list))
-	for i, v := range list {
-		keys[i] = normalize(v)
+	set.values = slices.Clone(words)
+	if _, signed := a.(*array.Int64); signed {
+		for i, w := range words {
+			set.values[i] = orderedUint64(int64(w))
+		}
 	}
-	slices.Sort(keys)
-	return &KeySet{values: slices.Compact(keys)}
+	if slices.Sort(set.values); !set.isRange {
+		set.values = slices.Compact(set.values)
+	}
+	return &set, nil
 }
 
 // MeetsInt64 reports whether a set of signed keys may contain a key in [low, high].

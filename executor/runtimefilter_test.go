@@ -1,9 +1,11 @@
 package executor
 
 import (
+	"context"
 	"slices"
 	"testing"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
@@ -22,7 +24,7 @@ func TestKeySetOverlapsIntervals(t *testing.T) {
 		for many && b.Len() <= keySetMax {
 			b.AppendInt64(keys[0])
 		}
-		set := newKeySet(b.Array(), keySetMax)
+		set := keySetOf(b.Array())
 		low := rapid.Int64Range(-60, 60).Draw(t, "low")
 		high := rapid.Int64Range(low, 60).Draw(t, "high")
 		has := slices.ContainsFunc(keys, func(k int64) bool { return low <= k && k <= high })
@@ -32,6 +34,11 @@ func TestKeySetOverlapsIntervals(t *testing.T) {
 			require.True(t, set.MeetsInt64(low, high))
 		}
 	})
-	require.Nil(t, newKeySet(column.NewBuilder(bigint, 0).Array(), keySetMax))
-	require.Nil(t, newKeySet(column.NewBuilder(varchar, 0).Array(), keySetMax))
+	require.Nil(t, keySetOf(column.NewBuilder(bigint, 0).Array()))
+	require.Nil(t, keySetOf(column.NewBuilder(varchar, 0).Array()))
+}
+
+func keySetOf(a arrow.Array) *KeySet {
+	set, _ := newKeySet(context.Background(), testWorkers(3), nil, a)
+	return set
 }

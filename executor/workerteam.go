@@ -249,7 +249,9 @@ func (t *workerTeam) run(ctx context.Context, task *morselTask) (err error) {
 			return err
 		}
 		if b.Len() > 0 {
-			b = retain(b, w.last)
+			if b = retain(b, w.last); t.morsels.dense && b.Sel != nil {
+				b = column.Compact(b)
+			}
 		}
 		if !t.deliver(task, b) {
 			break

@@ -103,7 +103,7 @@ func BenchmarkFind(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			if _, err := g.Index([]arrow.Array{build.Array()}, keys, func() error { return nil }); err != nil {
+			if _, err := indexNumbers(g, 1, []arrow.Array{build.Array()}, keys); err != nil {
 				b.Fatal(err)
 			}
 			for i := range int64(batches * column.BatchSize) {

@@ -3,8 +3,8 @@ package agg
 import (
 	"math/bits"
 	"slices"
-	"sync/atomic"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/internal/simd"
 )
 
@@ -51,45 +51,17 @@ func (t *indexTable) finder() finder {
 // tagOf is a byte of the hash that the choice of the bucket leaves, never 0.
 func tagOf(hash uint64) uint64 { return max(hash>>32&0xff, 1) }
 
-// fill implements index.
-func (t *indexTable) fill(words []uint64, workers int, stop func() error) ([]uint32, int, error) {
-	t.buckets = make([]bucket, 1<<bits.Len(uint(len(words)/bucketKeys)))
-	err := parallelRanges(workers, len(t.buckets), func(from, to uint64) error {
-		return forEachChunk(words, stop, func(_ int, piece []uint64) { t.count(piece, from, to) })
-	})
-	if err != nil {
-		return nil, 0, err
-	}
-	at := uint32(0)
-	for i := range t.buckets {
-		b := &t.buckets[i]
-		b.from, b.size, at = at, 0, at+b.size
-	}
-	t.entries = make([]indexEntry, len(words))
-	ids, keys := make([]uint32, len(words)), atomic.Int64{}
-	err = parallelRanges(workers, len(t.buckets), func(from, to uint64) error {
-		return forEachChunk(words, stop, func(first int, piece []uint64) { keys.Add(t.place(piece, first, ids, from, to)) })
-	})
-	if err != nil {
-		return nil, 0, err
-	}
-	if n := int(keys.Load()); n < len(words) {
-		numberKeys(ids)
-		t.close(n, ids)
-	}
-	return ids, int(keys.Load()), nil
+func newIndexTable(rows int, filter *keyBitmap) *indexTable {
+	buckets := 1 << bits.Len(uint(rows/bucketKeys))
+	return &indexTable{buckets: column.Uninitialized[bucket](buckets), entries: column.Uninitialized[indexEntry](rows), bits: filter}
 }
 
-// count adds up how many keys the buckets [from, to) get.
-func (t *indexTable) count(words []uint64, from, to uint64) {
-	mask, buckets := uint64(len(t.buckets)-1), t.buckets[from:to]
-	var scratch [missedMax]uint64
-	for piece := range slices.Chunk(words, missedMax) {
-		for _, h := range t.hashAndPrefetch(&scratch, piece) {
-			if at := h&mask - from; at < uint64(len(buckets)) {
-				buckets[at].size++
-			}
-		}
+func (t *indexTable) places() int { return len(t.buckets) }
+
+func (t *indexTable) locate(words, out []uint64) {
+	simd.Hash(out, words)
+	for i := range words {
+		out[i] &= uint64(len(t.buckets) - 1)
 	}
 }
 
@@ -100,48 +72,58 @@ func (t *indexTable) hashAndPrefetch(scratch *[missedMax]uint64, words []uint64)
 	return scratch[:len(words)]
 }
 
-// place puts the keys of the buckets [from, to) there. The number of a key is the row where it comes first, counted from first; ids gets it for
-// each row. It returns how many different keys there were.
-func (t *indexTable) place(words []uint64, first int, ids []uint32, from, to uint64) (keys int64) {
-	mask, buckets := uint64(len(t.buckets)-1), t.buckets[from:to]
-	var hashes [missedMax]uint64
-	for i, k := range words {
-		if i%missedMax == 0 {
-			t.hashAndPrefetch(&hashes, words[i:min(i+missedMax, len(words))])
+// insert gives each bucket room for all of its rows. The id of a key is the row where it comes first.
+func (t *indexTable) insert(p *indexPart) (keys int) {
+	var scratch [missedMax]uint64
+	mask, own := uint64(len(t.buckets)-1), t.buckets[p.from:p.to]
+	clear(own)
+	for run := range p.runs {
+		for _, h := range t.hashAndPrefetch(&scratch, run.words) {
+			t.buckets[h&mask].size++
 		}
-		h := hashes[i%missedMax]
-		at := h&mask - from
-		if at >= uint64(len(buckets)) {
-			continue
+	}
+	at := uint32(p.firstRow)
+	for i := range own {
+		own[i].from, own[i].size, at = at, 0, at+own[i].size
+	}
+	if int(at) < p.firstRow+p.rows { // cancelled
+		return 0
+	}
+	for run := range p.runs {
+		for i, h := range t.hashAndPrefetch(&scratch, run.words) {
+			b, tag := &t.buckets[h&mask], tagOf(h)
+			differ := b.tags ^ tag*eachByte
+			if mayHave := (differ-eachByte)&^differ&eachTop != 0 || b.size > bucketTags; mayHave && t.search(b, run.words[i]) >= 0 {
+				continue
+			}
+			b.tags |= tag << (8 * b.size) // nothing beyond bucketTags
+			t.entries[b.from+b.size] = indexEntry{run.words[i], uint32(run.row(i))}
+			b.size++
+			keys++
 		}
-		b, row := &buckets[at], uint32(first+i)
-		if id := t.search(b, k); id >= 0 {
-			ids[row] = uint32(id)
-			continue
-		}
-		if b.size < bucketTags {
-			b.tags |= tagOf(h) << (8 * b.size)
-		}
-		t.entries[b.from+b.size] = indexEntry{k, row}
-		b.size++
-		ids[row] = row
-		keys++
 	}
 	return keys
 }
 
-// close gives the room back that keys took which came again, and gives the keys the numbers that ids has for the rows where they come first.
-func (t *indexTable) close(keys int, ids []uint32) {
-	entries := make([]indexEntry, 0, keys)
-	for i := range t.buckets {
-		b := &t.buckets[i]
-		from := uint32(len(entries))
-		for _, e := range t.entries[b.from : b.from+b.size] {
-			entries = append(entries, indexEntry{e.key, ids[e.id]})
-		}
-		b.from = from
+// numbering gives back the room of repeated keys, and numbers the entries by their positions.
+func (t *indexTable) numbering(keys int, unique bool) (number func(*indexPart), byRow bool) {
+	if unique {
+		return nil, true
 	}
-	t.entries = entries
+	sparse := t.entries
+	t.entries = column.Uninitialized[indexEntry](keys)
+	return func(p *indexPart) {
+		at := uint32(p.firstKey)
+		for i := p.from; i < p.to; i++ {
+			b := &t.buckets[i]
+			entries := sparse[b.from:][:b.size]
+			b.from = at
+			for _, e := range entries {
+				t.entries[at] = indexEntry{e.key, at}
+				at++
+			}
+		}
+	}, false
 }
 
 // search looks through a bucket.

@@ -29,9 +29,6 @@ import (
 // A grouper begins with the first form that the types allow and goes on to the next for good when it meets a value that is
 // too large for it. The numbers given stay. See also shortenTuples.
 type Grouper struct {
-	// Workers is how many goroutines Index may use; 0 means one.
-	Workers int
-
 	x     *expr.Context
 	usage optimization.Usage
 	cols  []keyColumn
@@ -64,6 +61,7 @@ const (
 	formString
 	formNames
 	formBytes
+	formDigests // only after Index, see digestIndex
 )
 
 // finder knows the numbers of keys.
@@ -90,6 +88,7 @@ type batchKeys struct {
 	null    *int32   // the number of its NULL, -1 if it has none yet
 	strings *array.Binary
 	bytes   *byteKeys
+	cols    []arrow.Array // of formDigests
 }
 
 // keyColumn tells how a column takes part in keys.
@@ -393,6 +392,8 @@ func (g *Grouper) find(cols []arrow.Array, rows int, out []int32) []int32 {
 func (g *Grouper) encode(cols []arrow.Array, rows int) (keys batchKeys, ok bool) {
 	keys.rows = rows
 	switch g.form {
+	case formDigests:
+		keys.cols, ok = cols, true
 	case formBytes:
 		g.bytes.encode(g.cols, cols, rows)
 		keys.bytes, ok = &g.bytes, true

@@ -225,7 +225,7 @@ func TestGrouperGrows(t *testing.T) {
 			b.AppendInt64((i - n/2) * step)
 		}
 		cols := []arrow.Array{b.Array()}
-		ids, err := g.Index(cols, n, func() error { return nil })
+		ids, err := indexNumbers(g, 1, cols, n)
 		require.NoError(t, err)
 		found := g.Finder().Find(cols, n, nil)
 		for i := range ids {

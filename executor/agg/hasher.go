@@ -47,6 +47,11 @@ func NewLocalHasher(types []*tipb.FieldType, x *expr.Context) (*Hasher, error) {
 	return h, nil
 }
 
+// hasherOf returns a local hasher for the columns of a grouper.
+func hasherOf(cols []keyColumn) *Hasher {
+	return &Hasher{cols: cols, caches: make([]spellingCache[uint64], len(cols))}
+}
+
 // NewExchangeHasher is NewHasher for rows that stores send to each other. Stores of all releases must agree on the hashes, so JSON
 // values are hashed as bytes. The planner therefore does not partition by JSON keys.
 func NewExchangeHasher(types []*tipb.FieldType) (*Hasher, error) {

@@ -1,100 +1,101 @@
 package agg
 
 import (
+	"context"
+	"errors"
 	"math/bits"
 	"slices"
-	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/internal/simd"
 )
 
-// Index is Group for an empty grouper that takes all of its keys at once and will then only be asked to Find: Keys has
-// nothing to give. If no key comes twice, their numbers are those of the rows; else they may be in another order. Keys of one word go to a
-// table for that purpose, see indexFor. Many keys are taken in pieces, between which stop is asked whether to go on: an error
-// of it ends the work. It may be asked by several goroutines, as many as Workers allows.
-func (g *Grouper) Index(cols []arrow.Array, rows int, stop func() error) ([]uint32, error) {
+// RowLists has the rows of each key: those of key number g are Rows[Starts[g]:Starts[g+1]], ascending. Both are nil if no key comes
+// twice. The number of a key is then its row.
+type RowLists struct{ Starts, Rows []int32 }
+
+// Index is Group for an empty grouper that takes all of its keys at once and will then only be asked to Find: Keys has nothing to
+// give. cols have no NULLs, and must stay valid. The result does not depend on the number of workers.
+func (g *Grouper) Index(ctx context.Context, q scheduler.Query, cols []arrow.Array, rows int) (RowLists, error) {
+	b := newIndexBuild(ctx, q, g.x, cols, rows)
 	for g.form == formWord || g.form == formLanes {
-		keys, ok := g.encode(cols, rows)
-		if !ok {
+		switch err := b.encode(g); {
+		case errors.Is(err, errKeyTooLarge):
 			g.promote(cols)
-			continue
-		}
-		if keys.valid != nil {
-			break
-		}
-		g.words = nil // the keys are all that there will be
-		workers := max(g.Workers, 1)
-		if workers > 1 && (rows < expr.Threshold(g.x, parallelMinKeys, 32) || !g.x.Apply(optimization.ParallelJoin)) {
-			workers = 1
-		}
-		t := g.indexFor(cols[0])
-		g.index = t
-		g.usage.Record(optimization.PackedKeys)
-		ids, count, err := t.fill(keys.words, workers, stop)
-		g.count = count
-		return ids, err
-	}
-	return g.indexPieces(cols, rows, stop)
-}
-
-// indexPiece is a number of keys that a table takes in some 20 ms, if they are long strings.
-const indexPiece = 1 << 16
-
-func (g *Grouper) indexPieces(cols []arrow.Array, rows int, stop func() error) ([]uint32, error) {
-	size := expr.Threshold(g.x, indexPiece, 8)
-	if rows <= 2*size {
-		return g.Group(cols, rows, nil), stop()
-	}
-	ids := make([]uint32, 0, rows)
-	piece, list := make([]arrow.Array, len(cols)), make([]int32, size)
-	for from := 0; from < rows; from += size {
-		list = list[:min(size, rows-from)]
-		for i := range list {
-			list[i] = int32(from + i)
-		}
-		for c, a := range cols {
-			piece[c] = column.Gather(a, list)
-		}
-		ids = append(ids, g.Group(piece, len(list), nil)...)
-		if err := stop(); err != nil {
-			return nil, err
+		case err != nil:
+			return RowLists{}, err
+		default:
+			return g.indexWords(b)
 		}
 	}
-	return ids, nil
+	if len(b.chunks) > 1 {
+		if lists, err := g.indexDigests(b); !errors.Is(err, errDigestCollision) {
+			return lists, err
+		}
+	}
+	return g.indexByGrouping(b)
 }
 
-// index is a table of words that takes all keys at once.
-type index interface {
-	finder
-	// fill takes the keys into an empty table, and returns their numbers and how many are different. Each of workers has a part of the table, and
-	// goes through all keys for it. Between pieces it asks stop whether to go on.
-	fill(words []uint64, workers int, stop func() error) ([]uint32, int, error)
+func (g *Grouper) indexWords(b *indexBuild) (lists RowLists, err error) {
+	t, err := g.indexFor(b)
+	if err != nil {
+		return lists, err
+	}
+	g.usage.Record(optimization.PackedKeys)
+	g.index = t
+	lists, g.count, err = b.fill(t)
+	return lists, err
 }
 
-// indexFor makes an empty table for the keys, of which a is the first column: where they are a column of integers, one that suits how far apart
-// they lie.
-func (g *Grouper) indexFor(a arrow.Array) index {
+// indexByGrouping inserts the keys into the grouper's own table, on one goroutine. Those tables are the fastest for few keys.
+func (g *Grouper) indexByGrouping(b *indexBuild) (RowLists, error) {
+	ids := make([][]uint32, len(b.chunks))
+	for i := range ids {
+		cols, rows := b.columnsOf(i)
+		if ids[i] = g.Group(cols, rows, nil); b.ctx.Err() != nil {
+			return RowLists{}, b.ctx.Err()
+		}
+	}
+	if g.count == b.rows {
+		return RowLists{}, nil
+	}
+	for i, list := range ids {
+		words := make([]uint64, len(list))
+		for r, id := range list {
+			words[r] = uint64(id)
+		}
+		b.chunks[i].words = words
+	}
+	lists, _, err := b.fill(&denseTable{ids: make([]uint32, g.count)}) // it numbers ascending, so each id keeps its number
+	return lists, err
+}
+
+// indexFor makes an empty table for the keys. For one column of integers, it suits how far apart they lie.
+func (g *Grouper) indexFor(b *indexBuild) (index, error) {
 	if g.form != formWord || !g.x.Enabled(optimization.DirectIndexing) {
-		return &indexTable{}
+		return newIndexTable(b.rows, nil), nil
 	}
-	lo, span, ok := spanOf(a)
-	keys := a.Len()
+	r, err := RangeOf(b.ctx, b.workers, g.x, b.cols[0])
+	lo, span := r.Low, r.High-r.Low
 	switch {
-	case ok && span < uint64(denseFactor*keys+expr.Threshold(g.x, denseMin, 0)):
+	case err != nil:
+		return nil, err
+	case !r.Known:
+	case span < uint64(denseFactor*b.rows+expr.Threshold(g.x, denseMin, 0)):
 		optimization.DirectIndexing.Applied()
-		return &denseTable{lo: lo, ids: make([]uint32, span+1), bits: &keyBitmap{lo: lo, span: span}}
-	case ok && span < uint64(rankFactor*keys):
+		return &denseTable{lo: lo, ids: column.Uninitialized[uint32](int(span) + 1), bits: &keyBitmap{lo: lo, span: span}}, nil
+	case span < uint64(rankFactor*b.rows):
 		optimization.DirectIndexing.Applied()
-		return newRankTable(lo, span)
-	case ok && span < uint64(max(bitmapMaxSpan, bitmapSpanPerKey*keys)):
-		return &indexTable{bits: &keyBitmap{lo: lo, span: span, after: expr.Threshold(g.x, bitmapSampleProbes, 16)}}
+		return newRankTable(lo, span, r.ascending), nil
+	case span < uint64(max(bitmapMaxSpan, bitmapSpanPerKey*b.rows)):
+		return newIndexTable(b.rows, &keyBitmap{lo: lo, span: span, after: expr.Threshold(g.x, bitmapSampleProbes, 16)}), nil
 	}
-	return &indexTable{}
+	return newIndexTable(b.rows, nil), nil
 }
 
 // An array of 4 bytes a key value needs no comparison: it may be this much larger than the keys are many.
@@ -111,46 +112,39 @@ type denseTable struct {
 }
 
 func (t *denseTable) size() int64 { return int64(4*len(t.ids)) + t.bits.size() }
+func (t *denseTable) places() int { return len(t.ids) }
 
-// fill implements index.
-func (t *denseTable) fill(words []uint64, workers int, stop func() error) ([]uint32, int, error) {
-	ids, keys := make([]uint32, len(words)), atomic.Int64{}
-	err := parallelRanges(workers, len(t.ids), func(from, to uint64) error {
-		return forEachChunk(words, stop, func(first int, piece []uint64) { keys.Add(t.place(piece, first, ids, from, to)) })
-	})
-	if err != nil {
-		return nil, 0, err
+func (t *denseTable) locate(words, out []uint64) {
+	for i, k := range words {
+		out[i] = k - t.lo
 	}
-	if int(keys.Load()) < len(words) {
-		numberKeys(ids)
-		for i, id := range t.ids {
-			if id > 0 {
-				t.ids[i] = ids[id-1] + 1
-			}
-		}
-	}
-	return ids, int(keys.Load()), nil
 }
 
-// place is indexTable.place for the places [from, to) of the array.
-func (t *denseTable) place(words []uint64, first int, ids []uint32, from, to uint64) (keys int64) {
-	part, lo := t.ids[from:to], t.lo+from
-	for i, k := range words {
-		if i%missedMax == 0 {
-			simd.PrefetchKeys(part, words[i:min(i+missedMax, len(words))], lo)
+func (t *denseTable) insert(p *indexPart) (keys int) {
+	ids, lo := t.ids, t.lo
+	clear(ids[p.from:p.to])
+	for run := range p.runs {
+		simd.PrefetchKeys(ids, run.words, lo)
+		for i, k := range run.words {
+			keys += int((uint64(ids[k-lo]) - 1) >> 63)
+			ids[k-lo] = uint32(run.row(i)) + 1
 		}
-		at := k - lo
-		if at >= uint64(len(part)) {
-			continue
-		}
-		row := uint32(first + i)
-		if part[at] == 0 {
-			part[at] = row + 1
-			keys++
-		}
-		ids[row] = part[at] - 1
 	}
 	return keys
+}
+
+func (t *denseTable) numbering(_ int, unique bool) (number func(*indexPart), byRow bool) {
+	if unique {
+		return nil, true
+	}
+	return func(p *indexPart) {
+		ids, last := t.ids[p.from:p.to], uint32(p.firstKey)
+		for i, id := range ids {
+			used := min(id, 1)
+			last += used
+			ids[i] = last * used
+		}
+	}, false
 }
 
 func (t *denseTable) find(keys *batchKeys, out []int32) []int32 {

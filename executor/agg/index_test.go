@@ -18,7 +18,7 @@ func TestIndexMatchesMap(t *testing.T) {
 		keys := drawKeys(t)
 		g, err := NewGrouper([]*tipb.FieldType{intType})
 		require.NoError(t, err)
-		ids, err := g.Index([]arrow.Array{keys.Array()}, keys.Len(), func() error { return nil })
+		ids, err := indexNumbers(g, 1, []arrow.Array{keys.Array()}, keys.Len())
 		require.NoError(t, err)
 		numbers, known := map[int64]uint32{}, map[uint32]int64{}
 		for i, id := range ids {

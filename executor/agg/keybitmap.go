@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/internal/simd"
@@ -35,25 +34,6 @@ const (
 	bitmapSampleProbes = 32 << 10
 	bitmapMatchRatio   = 4
 )
-
-// spanOf returns the minimum of an integer column, and the difference between its maximum and minimum. ok is false for an empty
-// column or another type.
-func spanOf(a arrow.Array) (lo, span uint64, ok bool) {
-	if a.Len() == 0 {
-		return 0, 0, false
-	}
-	switch a := a.(type) {
-	case *array.Int64:
-		vals := a.Int64Values()
-		lo = uint64(slices.Min(vals))
-		return lo, uint64(slices.Max(vals)) - lo, true
-	case *array.Uint64:
-		vals := a.Uint64Values()
-		lo = slices.Min(vals)
-		return lo, slices.Max(vals) - lo, true
-	}
-	return 0, 0, false
-}
 
 // get returns the bitmap of t's keys, and builds it on first use.
 func (b *keyBitmap) get(t interface{ eachKey(use func(k uint64)) }) []uint64 {

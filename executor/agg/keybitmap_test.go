@@ -25,7 +25,7 @@ func TestMembersMatchFind(t *testing.T) {
 		g, err := NewGrouper([]*tipb.FieldType{ft})
 		require.NoError(t, err)
 		keys := b.Detach()
-		_, err = g.Index([]arrow.Array{keys}, keys.Len(), func() error { return nil })
+		_, err = indexNumbers(g, 1, []arrow.Array{keys}, keys.Len())
 		require.NoError(t, err)
 
 		width, shift := rapid.SampledFrom([]int{0, 1, 2, 4}).Draw(t, "width"), rapid.IntRange(0, 3).Draw(t, "shift")
@@ -66,7 +66,7 @@ func TestSelectiveProbesUseKeyBitmap(t *testing.T) {
 	}
 	g, err := NewGrouper([]*tipb.FieldType{ft})
 	require.NoError(t, err)
-	_, err = g.Index([]arrow.Array{b.Array()}, keys, func() error { return nil })
+	_, err = indexNumbers(g, 1, []arrow.Array{b.Array()}, keys)
 	require.NoError(t, err)
 	known := b.I64
 	for _, finder := range []*Grouper{g, g.Finder()} {

@@ -3,6 +3,8 @@ package agg
 import (
 	"math/bits"
 	"slices"
+
+	"github.com/scree-db/scree/codec/column"
 )
 
 // rankTable is a join index built on a bitmap with rank support (a succinct rank structure). It has one bit for each integer from
@@ -13,66 +15,57 @@ import (
 // Large tables are mostly joined in the order of a common key, as orders and their line items are. Neighbouring rows then read
 // neighbouring memory, whereas a hash table would be accessed at random.
 //
-// The table is immutable after fill, so all finders share it.
+// The table is immutable once it is filled, so all finders share it.
 type rankTable struct {
 	lo, span uint64
 	bits     []uint64
 	before   []uint32 // for each element of bits, the number of keys before it
-	numbers  []uint32 // key number by rank; nil if the number equals the rank
+	numbers  []int32  // key number by rank; nil if the number equals the rank
+	// ascending means that the keys came in ascending order.
+	ascending bool
 }
 
 // rankFactor is the largest ratio of key range to key count. At this ratio the table is as large as a hash table.
 const rankFactor = 64
 
-func newRankTable(lo, span uint64) *rankTable {
-	return &rankTable{lo: lo, span: span, bits: make([]uint64, span/64+1), before: make([]uint32, span/64+1)}
+func newRankTable(lo, span uint64, ascending bool) *rankTable {
+	n := int(span/64 + 1)
+	return &rankTable{lo: lo, span: span, ascending: ascending,
+		bits: column.Uninitialized[uint64](n), before: column.Uninitialized[uint32](n)}
 }
 
 func (t *rankTable) size() int64 { return int64(8*len(t.bits) + 4*(len(t.before)+len(t.numbers))) }
 
-// fill implements index. If there are duplicates, the keys are numbered in ascending order.
-func (t *rankTable) fill(words []uint64, workers int, stop func() error) ([]uint32, int, error) {
-	err := parallelRanges(workers, len(t.bits), func(from, to uint64) error {
-		return forEachChunk(words, stop, func(_ int, piece []uint64) { t.mark(piece, from, to) })
-	})
-	if err != nil {
-		return nil, 0, err
+func (t *rankTable) places() int { return len(t.bits) }
+
+func (t *rankTable) locate(words, out []uint64) {
+	for i, k := range words {
+		out[i] = (k - t.lo) / 64
 	}
-	keys := 0
-	for i, w := range t.bits {
-		t.before[i] = uint32(keys)
-		keys += bits.OnesCount64(w)
-	}
-	ids := make([]uint32, len(words))
-	err = parallelRanges(workers, len(words), func(from, to uint64) error {
-		return forEachChunk(words[from:to], stop, func(first int, piece []uint64) { t.rank(piece, ids[int(from)+first:]) })
-	})
-	if err != nil || keys < len(words) || slices.IsSorted(ids) {
-		return ids, keys, err
-	}
-	t.numbers = make([]uint32, keys)
-	for row, rank := range ids {
-		t.numbers[rank], ids[row] = uint32(row), uint32(row)
-	}
-	return ids, keys, nil
 }
 
-// mark sets the bits of those keys that fall into t.bits[from:to].
-func (t *rankTable) mark(keys []uint64, from, to uint64) {
-	part, lo := t.bits[from:to], t.lo+64*from
-	for _, k := range keys {
-		if at := k - lo; at/64 < uint64(len(part)) {
-			part[at/64] |= 1 << (at % 64)
+func (t *rankTable) insert(p *indexPart) (keys int) {
+	set, lo := t.bits, t.lo
+	clear(set[p.from:p.to])
+	for run := range p.runs {
+		for _, k := range run.words {
+			set[(k-lo)/64] |= 1 << ((k - lo) % 64)
 		}
 	}
+	for _, w := range set[p.from:p.to] {
+		keys += bits.OnesCount64(w)
+	}
+	return keys
 }
 
-// rank writes the rank of each key to out: the number of smaller keys in the table.
-func (t *rankTable) rank(keys []uint64, out []uint32) {
-	for i, k := range keys {
-		at := k - t.lo
-		out[i] = t.before[at/64] + uint32(bits.OnesCount64(t.bits[at/64]&(1<<(at%64)-1)))
-	}
+func (t *rankTable) numbering(_ int, unique bool) (number func(*indexPart), byRow bool) {
+	return func(p *indexPart) {
+		keys := p.firstKey
+		for i := p.from; i < p.to; i++ {
+			t.before[i] = uint32(keys)
+			keys += bits.OnesCount64(t.bits[i])
+		}
+	}, unique && t.ascending
 }
 
 func (t *rankTable) find(keys *batchKeys, out []int32) []int32 {
@@ -93,7 +86,7 @@ func (t *rankTable) find(keys *batchKeys, out []int32) []int32 {
 	if t.numbers != nil {
 		for i, rank := range found {
 			if rank >= 0 {
-				found[i] = int32(t.numbers[rank])
+				found[i] = t.numbers[rank]
 			}
 		}
 	}

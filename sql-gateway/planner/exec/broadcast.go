@@ -23,11 +23,12 @@ import (
 // above, described by the same tipb, runs here over their rows: it makes partial aggregates as they would, so that nobody
 // above sees a difference.
 type broadcastOp struct {
-	o      *opener
-	p      *physical.Reader
-	fields []*tipb.FieldType
-	op     executor.Operator // nil: not started
-	done   bool              // there is nothing to read
+	o              *opener
+	p              *physical.Reader
+	fields         []*tipb.FieldType
+	op             executor.Operator // nil: not started
+	done           bool              // there is nothing to read
+	acceptsMorsels bool
 	// what to close in the end
 	sides []*gatherer
 	given []*executor.Broadcast
@@ -38,6 +39,8 @@ func (o *opener) broadcastRead(p *physical.Reader) *broadcastOp {
 }
 
 func (b *broadcastOp) Fields() []*tipb.FieldType { return b.fields }
+func (b *broadcastOp) AcceptMorsels()            { b.acceptsMorsels = true }
+func (b *broadcastOp) Lasting() bool             { return executor.IsLasting(b.op) }
 
 func (b *broadcastOp) Close() error {
 	var errs []error
@@ -76,6 +79,9 @@ func (b *broadcastOp) start(ctx context.Context) error {
 	} else {
 		b.op, err = sub.above(b.p, cut, large)
 	}
+	if err == nil && b.acceptsMorsels {
+		executor.AcceptMorsels(b.op)
+	}
 	return err
 }
 
@@ -107,7 +113,7 @@ func (b *broadcastOp) gather(ctx context.Context, sub *opener, j *physical.Join,
 	if err != nil {
 		return nil, false, err
 	}
-	side = &gatherer{o: b.o, outer: &onceOp{Operator: op}, fields: j.Right.Types(), padding: wirePadding(j.Right.Types()), yields: true}
+	side = &gatherer{o: b.o, outer: b.o.once(op), fields: j.Right.Types(), padding: wirePadding(j.Right.Types()), yields: true}
 	b.sides = append(b.sides, side)
 	if b.p.Order != nil || b.p.Scan.Order != nil { // the rows must keep the order of the probe side
 		all, err = side.gather(ctx, limits.Rows, limits.Bytes)

@@ -64,7 +64,7 @@ func (f *firstRowsOp) tryOrdered(ctx context.Context) (all bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	f.outer = &onceOp{Operator: ordered}
+	f.outer = sub.once(ordered)
 	return f.gather(ctx, math.MaxInt, math.MaxInt64)
 }
 

@@ -17,8 +17,8 @@ type gatheredJoin struct {
 	gatherer
 	p *physical.Join
 	// used has the offsets of the columns that the consumer uses. It is nil if it uses all.
-	used          []uint32
-	allowsEncoded bool
+	used                          []uint32
+	allowsEncoded, acceptsMorsels bool
 }
 
 func (o *opener) gatheredJoin(p *physical.Join) gatheredJoin {
@@ -38,11 +38,17 @@ func (g *gatheredJoin) Prune(isUsed func(int) bool) {
 // AllowEncoded is called by executor.AllowEncoded.
 func (g *gatheredJoin) AllowEncoded() { g.allowsEncoded = true }
 
+// AcceptMorsels is called by executor.AcceptMorsels.
+func (g *gatheredJoin) AcceptMorsels() { g.acceptsMorsels = true }
+
+// Lasting implements executor.Lasting.
+func (g *gatheredJoin) Lasting() bool { return executor.IsLasting(g.join) }
+
 // openOuter opens the side that is gathered.
 func (g *gatheredJoin) openOuter(side physical.Node) error {
 	op, err := g.o.openColumns(side, g.usedOf(side))
 	if err == nil {
-		g.outer = &onceOp{Operator: op}
+		g.outer = g.o.once(op)
 	}
 	return err
 }
@@ -95,8 +101,14 @@ func (g *gatheredJoin) open(sub *opener, outerSide physical.Node, inner *tipb.Ex
 		return err
 	}
 	sub.stats.noteInner(g.p)
-	if g.join, err = sub.build(e, g.used); err == nil && g.allowsEncoded {
+	if g.join, err = sub.build(e, g.used); err != nil {
+		return err
+	}
+	if g.allowsEncoded {
 		executor.AllowEncoded(g.join)
 	}
-	return err
+	if g.acceptsMorsels {
+		executor.AcceptMorsels(g.join)
+	}
+	return nil
 }

@@ -293,8 +293,12 @@ func (g *gatherer) Close() error {
 
 // onceOp may be closed again: by the join that failed to be built and by its owner.
 type onceOp struct {
-	executor.Operator
+	executor.ParallelReader
 	closed bool
+}
+
+func (o *opener) once(op executor.Operator) *onceOp {
+	return &onceOp{ParallelReader: executor.ReadInParallel(op, o.env)}
 }
 
 func (o *onceOp) Close() error {
@@ -302,7 +306,7 @@ func (o *onceOp) Close() error {
 		return nil
 	}
 	o.closed = true
-	return o.Operator.Close()
+	return o.ParallelReader.Close()
 }
 
 // gather reads outer rows up to limits of rows and bytes; all tells whether there are no more.
@@ -327,11 +331,11 @@ func (g *gatherer) gather(ctx context.Context, limit int, bytes int64) (all bool
 
 // retain returns b, the last batch of op, in a dense form that stays valid.
 func retain(op executor.Operator, b executor.Batch) executor.Batch {
+	if executor.IsLasting(op) && b.Sel == nil {
+		return b
+	}
 	if once, ok := op.(*onceOp); ok {
 		op = once.Operator
-	}
-	if l, ok := op.(executor.Lasting); ok && l.Lasting() && b.Sel == nil {
-		return b
 	}
 	l, ok := op.(*lookupJoinOp)
 	if !ok || l.single == nil || b.Sel != nil {
@@ -511,7 +515,11 @@ type gatheredOp struct {
 	of      *gatherer // nil: somebody else accounts for the batches
 	batches []executor.Batch
 	read    int64 // bytes of the last batch
+	passes  bool  // the last batch was not gathered
 }
+
+func (g *gatheredOp) AcceptMorsels() { executor.AcceptMorsels(g.Operator) }
+func (g *gatheredOp) Lasting() bool  { return !g.passes || executor.IsLasting(g.Operator) }
 
 func (g *gatheredOp) Next(ctx context.Context) (executor.Batch, error) {
 	if g.read > 0 {
@@ -527,6 +535,7 @@ func (g *gatheredOp) Next(ctx context.Context) (executor.Batch, error) {
 		}
 		return b, nil
 	}
+	g.passes = true
 	return g.Operator.Next(ctx)
 }
 

@@ -175,15 +175,28 @@ type PickOp struct {
 
 func (p *PickOp) Fields() []*tipb.FieldType { return p.Types }
 
+// AcceptMorsels is called by executor.AcceptMorsels.
+func (p *PickOp) AcceptMorsels() { executor.AcceptMorsels(p.Operator) }
+
+// Lasting implements executor.Lasting.
+func (p *PickOp) Lasting() bool { return executor.IsLasting(p.Operator) }
+
 func (p *PickOp) Next(ctx context.Context) (executor.Batch, error) {
 	b, err := p.Operator.Next(ctx)
+	if m := executor.AsMorsels(err); m != nil {
+		m.Then(func(_ *executor.Worker, in executor.Operator) (executor.Operator, error) {
+			return &PickOp{Operator: in, Offsets: p.Offsets, Types: p.Types}, nil
+		})
+	}
 	if err != nil {
 		return b, err
 	}
-	p.cols = p.cols[:0]
+	cols := p.cols[:0]
 	for _, off := range p.Offsets {
-		p.cols = append(p.cols, b.Cols[off])
+		cols = append(cols, b.Cols[off])
 	}
-	b.Cols = p.cols
+	if b.Cols, p.cols = cols, cols; p.Lasting() {
+		p.cols = nil
+	}
 	return b, nil
 }

@@ -15,15 +15,16 @@ import (
 //
 //	Select[x IN (keys), p](Scan)  =>  SemiJoin[x = key](Select[p](Scan), Receiver(keys))
 
-// broadcastKeys collects the keys of filter f from batches, whose columns are cols. It returns nil if there is not enough memory.
+// broadcastKeys collects the keys of filter f from lasting batches, whose columns are cols. It returns nil if memory is short.
 func (o *opener) broadcastKeys(f *physical.KeyFilter, batches []executor.Batch, cols []*scalar.Column) *executor.Broadcast {
 	place := scalar.OffsetsOf(cols)[f.Key.Col]
-	keys := column.NewBuilder(f.Key.Type, 0)
-	for _, b := range batches {
-		keys.AppendRows(b.Cols[place], b.Sel)
+	keys := make([]executor.Batch, len(batches))
+	for i, b := range batches {
+		if keys[i] = (executor.Batch{Rows: b.Rows, Sel: b.Sel, Cols: []arrow.Array{b.Cols[place]}}); b.Sel != nil {
+			keys[i] = column.Compact(keys[i])
+		}
 	}
-	batch := executor.Batch{Rows: keys.Len(), Cols: []arrow.Array{keys.Detach()}}
-	rows, err := executor.NewBroadcast([]*tipb.FieldType{f.Key.Type}, []executor.Batch{batch}, o.env.Memory)
+	rows, err := executor.NewBroadcast([]*tipb.FieldType{f.Key.Type}, keys, o.env.Memory)
 	if err != nil || !rows.Reserve() {
 		rows.Close()
 		return nil

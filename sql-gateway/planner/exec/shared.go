@@ -39,8 +39,9 @@ func (s *sharedRows) load(ctx context.Context, o *opener, q *physical.SharedPlan
 	if err != nil {
 		return nil, err
 	}
-	err = s.drain(ctx, o, op)
-	if cerr := op.Close(); err == nil {
+	in := o.once(op)
+	err = s.drain(ctx, o, in)
+	if cerr := in.Close(); err == nil {
 		err = cerr
 	}
 	if s.loaded = err == nil; !s.loaded {
@@ -56,7 +57,7 @@ func (s *sharedRows) release(o *opener) {
 
 func (s *sharedRows) drain(ctx context.Context, o *opener, op executor.Operator) error {
 	return executor.EachBatch(ctx, op, func(b executor.Batch) error {
-		own := column.Compact(b)
+		own := retain(op, b)
 		size := column.Size(own)
 		if err := o.env.Memory.Grow(size); err != nil {
 			return err
@@ -69,12 +70,12 @@ func (s *sharedRows) drain(ctx context.Context, o *opener, op executor.Operator)
 
 // sharedOp is one reader of shared rows.
 type sharedOp struct {
-	executor.Operator // no rows: fields and Close
-	o                 *opener
-	q                 *physical.SharedPlan
-	rows              *sharedRows
-	loaded            bool
-	unread            []executor.Batch
+	executor.Operator      // no rows: fields and Close
+	o                      *opener
+	q                      *physical.SharedPlan
+	rows                   *sharedRows
+	loaded, acceptsMorsels bool
+	unread                 []executor.Batch
 }
 
 func (o *opener) sharedReader(p *physical.Shared) executor.Operator {
@@ -86,13 +87,21 @@ func (o *opener) sharedReader(p *physical.Shared) executor.Operator {
 	return &sharedOp{Operator: executor.NewValues(p.Types()), o: o, q: p.Q, rows: rows}
 }
 
+func (s *sharedOp) AcceptMorsels() { s.acceptsMorsels = true }
+func (s *sharedOp) Lasting() bool  { return true }
+
 func (s *sharedOp) Next(ctx context.Context) (executor.Batch, error) {
 	if !s.loaded {
 		var err error
 		if s.unread, err = s.rows.load(ctx, s.o, s.q); err != nil {
 			return executor.Batch{}, err
 		}
-		s.loaded = true
+		if s.loaded = true; s.acceptsMorsels {
+			if m := executor.MorselsOf(s.Fields(), s.unread, s.o.env); m != nil {
+				s.unread = nil
+				return executor.Batch{}, m
+			}
+		}
 	}
 	if len(s.unread) == 0 {
 		return executor.Batch{}, io.EOF
