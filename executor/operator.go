@@ -8,6 +8,18 @@
 // A Selection marks rows instead of copying them; an operator that keeps rows copies what is marked. Memory that grows
 // with the input is charged to the query's Memory; Sort, Aggregation, Window and Join put rows into files (package spill)
 // before it is used up.
+//
+// # Parallelism
+//
+// Blocking operators cut the tree into pipelines. Each begins serially, and continues as Morsels once its input is large:
+//
+//	statement's goroutine    workers, run by package scheduler                      statement's goroutine
+//
+//	                      /- morsel -> Selection -> Join probe -> local sink -\
+//	source of morsels ------ morsel -> Selection -> Join probe -> local sink ---- partitions or ranges: the next source
+//	                      \- morsel -> Selection -> Join probe -> local sink -/
+//
+// A source is the batches of any operator, or the output of a blocking one. docs/internals/execution.md has the design.
 package executor
 
 import (
@@ -30,7 +42,7 @@ import (
 // Batch is column.Batch.
 type Batch = column.Batch
 
-// Operator produces batches. One goroutine per operator tree; a batch is valid until the next call of Next or Close;
+// Operator produces batches. One goroutine at a time calls it; a batch is valid until the next call of Next or Close;
 // io.EOF ends. Batches are never empty of selected rows. Close may be called at any time, once.
 type Operator interface {
 	Fields() []*tipb.FieldType

@@ -1,8 +1,6 @@
 package executor
 
 import (
-	"context"
-	"errors"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +13,8 @@ type Summary struct {
 	Rows, Batches uint64
 	Time          time.Duration
 	MemoryMax     int64
+	// CPU is the time that all goroutines have spent in the executor, without its children. Elapsed is its share of the real time.
+	CPU, Elapsed time.Duration
 	// Spilled is the number of bytes that the executor has written to temporary files, without its children.
 	Spilled int64
 	// FromColumns are rows that a scan on a store has read from columns, Skipped ones that it need not look at there.
@@ -29,6 +29,8 @@ func (s *Summary) Add(o Summary) {
 	s.Batches += o.Batches
 	s.Time += o.Time
 	s.MemoryMax = max(s.MemoryMax, o.MemoryMax)
+	s.CPU += o.CPU
+	s.Elapsed += o.Elapsed
 	s.Spilled += o.Spilled
 	s.FromColumns += o.FromColumns
 	s.Skipped += o.Skipped
@@ -36,16 +38,29 @@ func (s *Summary) Add(o Summary) {
 	s.FromRows += o.FromRows
 }
 
+// Cores returns the average number of goroutines that ran while the executor did.
+func (s *Summary) Cores() float64 { return max(float64(s.CPU)/float64(max(s.Elapsed, 1)), 1) }
+
 // Stats maps executors to what they did. One goroutine at a time. A nil Stats collects nothing.
 type Stats struct {
-	now func() time.Time
-	m   map[*tipb.Executor]*Summary
-	// spilled holds Summary.Spilled, to which any goroutine of an operator may add.
-	spilled map[*tipb.Executor]*atomic.Int64
+	meter
+	m      map[*tipb.Executor]*Summary
+	shared map[*tipb.Executor]*sharedCounts
 }
 
+// sharedCounts are the parts of a Summary to which any goroutine of an operator may add.
+type sharedCounts struct{ spilled, helped atomic.Int64 }
+
 // NewStats makes a collector that takes times from now; nil leaves them zero.
-func NewStats(now func() time.Time) *Stats { return &Stats{now: now} }
+func NewStats(now func() time.Time) *Stats { return &Stats{meter: meter{now: now}} }
+
+// Now reads the collector's clock. It is safe for concurrent use.
+func (s *Stats) Now() time.Time {
+	if s == nil || s.now == nil {
+		return time.Time{}
+	}
+	return s.now()
+}
 
 // Get returns what e did, zero if it did not run.
 func (s *Stats) Get(e *tipb.Executor) Summary {
@@ -53,25 +68,29 @@ func (s *Stats) Get(e *tipb.Executor) Summary {
 		return Summary{}
 	}
 	sum := *s.m[e]
-	if n := s.spilled[e]; n != nil {
-		sum.Spilled += n.Load()
+	if n := s.shared[e]; n != nil {
+		sum.Spilled += n.spilled.Load()
+		sum.CPU += time.Duration(n.helped.Load())
 	}
 	return sum
 }
 
-// For returns the environment for the operator of an executor, in which Stats counts its temporary files. It is e without Stats.
+// For returns the environment for the operator of an executor, in which Stats counts its temporary files and its helpers. It is e
+// without Stats.
 func (e *Env) For(of *tipb.Executor) *Env {
 	s := e.Stats
 	if s == nil {
 		return e
 	}
-	if s.spilled == nil {
-		s.spilled = map[*tipb.Executor]*atomic.Int64{}
+	if s.shared == nil {
+		s.shared = map[*tipb.Executor]*sharedCounts{}
 	}
-	if s.spilled[of] == nil {
-		s.spilled[of] = new(atomic.Int64)
+	if s.shared[of] == nil {
+		s.shared[of] = new(sharedCounts)
 	}
-	return e.CountingSpills(s.spilled[of])
+	own := e.CountingSpills(&s.shared[of].spilled)
+	own.Parallel.Helped = &s.shared[of].helped
+	return own
 }
 
 // CountingSpills returns a copy of e that adds the bytes of its temporary files to n.
@@ -96,10 +115,11 @@ func (s *Stats) Summaries(root *tipb.Executor) []*tipb.ExecutorExecutionSummary 
 // consumption encodes the resources for which tipb has no field, or returns nil if none were used. Releases up to 0.7.0 neither
 // send nor read them.
 func (s *Summary) consumption() []byte {
-	if s.Spilled == 0 {
+	if s.Spilled == 0 && s.CPU == 0 {
 		return nil
 	}
-	data, _ := (&rmpb.Consumption{WriteBytes: float64(s.Spilled)}).Marshal() // cannot fail: it has only numbers
+	used := rmpb.Consumption{WriteBytes: float64(s.Spilled), TotalCpuTimeMs: float64(s.CPU) / float64(time.Millisecond)}
+	data, _ := used.Marshal() // cannot fail: it has only numbers
 	return data
 }
 
@@ -107,7 +127,7 @@ func (s *Summary) consumption() []byte {
 func (s *Summary) ReadConsumption(e *tipb.ExecutorExecutionSummary) {
 	var used rmpb.Consumption
 	if used.Unmarshal(e.GetRuConsumption()) == nil {
-		s.Spilled = int64(used.WriteBytes)
+		s.Spilled, s.CPU = int64(used.WriteBytes), time.Duration(used.TotalCpuTimeMs*float64(time.Millisecond))
 	}
 }
 
@@ -121,93 +141,4 @@ func (s *Stats) Merge(o *Stats) {
 			have.Add(o.Get(e))
 		}
 	}
-}
-
-// observe wraps the operator of e to count what it does.
-func (s *Stats) observe(e *tipb.Executor, op Operator) Operator {
-	if s == nil {
-		return op
-	}
-	if s.m == nil {
-		s.m = map[*tipb.Executor]*Summary{}
-	}
-	sum := &Summary{}
-	s.m[e] = sum
-	o := observed{decorator: decorator{op}, now: s.now, sum: sum}
-	if scan, ok := op.(Scan); ok {
-		return &observedScan{observed: o, scan: scan}
-	}
-	return &o
-}
-
-type observed struct {
-	decorator
-	now func() time.Time
-	sum *Summary
-}
-
-func (o *observed) Next(ctx context.Context) (b Batch, err error) {
-	o.measure(func() { b, err = o.Operator.Next(ctx) })
-	if m := AsMorsels(err); m != nil {
-		o.observeWorkers(m)
-	} else if !errors.Is(err, errMorselEnd) {
-		o.count(b)
-	}
-	return b, err
-}
-
-// observeWorkers adds a stage that counts the operator's rows in each worker.
-func (o *observed) observeWorkers(m *Morsels) {
-	var sums []*Summary
-	m.Then(func(_ *Worker, in Operator) (Operator, error) {
-		sums = append(sums, new(Summary))
-		return &observed{decorator: decorator{in}, now: o.now, sum: sums[len(sums)-1]}, nil
-	})
-	m.ended = append(m.ended, func() {
-		for _, s := range sums {
-			o.sum.Add(*s)
-		}
-	})
-}
-
-// measure adds the time of f.
-func (o *observed) measure(f func()) {
-	if o.now == nil {
-		f()
-		return
-	}
-	start := o.now()
-	f()
-	o.sum.Time += o.now().Sub(start)
-}
-
-// count adds up what came out.
-func (o *observed) count(b Batch) {
-	o.sum.Batches++
-	o.sum.Rows += uint64(b.Len())
-	if m, ok := o.Operator.(interface{ memoryMax() int64 }); ok {
-		o.sum.MemoryMax = m.memoryMax()
-	}
-}
-
-// observedScan observes a Scan.
-type observedScan struct {
-	observed
-	scan Scan
-}
-
-func (o *observedScan) NextRows(ctx context.Context) (b Batch, err error) {
-	o.measure(func() { b, err = o.scan.NextRows(ctx) })
-	o.count(b)
-	return b, err
-}
-
-func (o *observedScan) Load(col int, sel []int32) (err error) {
-	o.measure(func() { err = o.scan.Load(col, sel) })
-	return err
-}
-
-func (o *observedScan) LoadEncoded(col int, sel []int32) (err error) {
-	o.measure(func() { err = o.scan.LoadEncoded(col, sel) })
-	return err
 }

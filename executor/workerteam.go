@@ -41,6 +41,7 @@ type workerTeam struct {
 	workers []*Worker
 	idle    []*Worker
 	running int
+	meter   teamMeter
 	// short is set while memory is low, and failed after the first error.
 	short, failed, interrupted bool
 }
@@ -64,6 +65,10 @@ type Worker struct {
 	team   *workerTeam
 	source morselReader
 	last   Operator // nil until the stages are built
+
+	meter     meter
+	own       Summary // of all steps; what is not in summaries belongs to the team's owner
+	summaries []*workerSummary
 }
 
 const (
@@ -86,7 +91,7 @@ var (
 
 // newWorkerTeam starts no work before next. The caller closes the team.
 func newWorkerTeam(ctx context.Context, m *Morsels, env *Env) *workerTeam {
-	t := &workerTeam{morsels: m, env: env, changed: make(chan struct{}, 1)}
+	t := &workerTeam{morsels: m, env: env, changed: make(chan struct{}, 1), meter: newTeamMeter(env.Stats)}
 	q := env.workersWithin(workerBytes)
 	if m.width > 0 {
 		q = q.AtMost(m.width)
@@ -111,11 +116,15 @@ func (t *workerTeam) next(ctx context.Context) (Batch, error) {
 		if b, err := t.poll(); err != nil || b.Len() > 0 {
 			return b, err
 		}
-		if !t.step(ctx) {
-			select {
-			case <-t.changed:
-			case <-ctx.Done():
-			}
+		t.meter.exclude(func() { t.stepOrWait(ctx) })
+	}
+}
+
+func (t *workerTeam) stepOrWait(ctx context.Context) {
+	if !t.step(ctx) {
+		select {
+		case <-t.changed:
+		case <-ctx.Done():
 		}
 	}
 }
@@ -207,7 +216,10 @@ func (t *workerTeam) step(ctx context.Context) bool {
 	if task == nil {
 		return false
 	}
-	t.finish(task, Guarded(func() error { return t.run(ctx, task) }))
+	var err error
+	w := task.worker
+	w.meter.measure(&w.own, func() { err = Guarded(func() error { return t.run(ctx, task) }) })
+	t.finish(task, err)
 	return true
 }
 
@@ -223,9 +235,13 @@ func (t *workerTeam) begin() *morselTask {
 		task.worker, t.idle = t.idle[last], t.idle[:last]
 	} else if task.worker == nil {
 		task.worker = &Worker{Env: t.env.forWorker(), team: t, source: morselReader{fields: t.morsels.fields}}
+		if t.env.Stats != nil {
+			task.worker.meter.now = t.env.Stats.now
+		}
 		t.workers = append(t.workers, task.worker)
 	}
 	task.running = true
+	t.meter.countSteps(t.running, t.running+1)
 	t.running++
 	return task
 }
@@ -276,6 +292,7 @@ func (t *workerTeam) deliver(task *morselTask, b Batch) bool {
 func (t *workerTeam) finish(task *morselTask, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.meter.countSteps(t.running, t.running-1)
 	t.running--
 	if task.running, task.done = false, err != nil; task.done {
 		t.env.Memory.Shrink(task.bytes)
@@ -326,6 +343,7 @@ func (t *workerTeam) close() (err error) {
 		err = errors.Join(err, w.source.Close())
 		collectWarnings(t.env.Expr.Warnings, w.Env)
 	}
+	t.meter.add(t.workers)
 	for _, f := range t.morsels.ended {
 		f()
 	}

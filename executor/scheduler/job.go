@@ -138,7 +138,12 @@ func (s *Scheduler) reassign(j *Job, more bool) *Job {
 // returns the first error.
 func (q Query) ForEach(ctx context.Context, n int, f func(worker, task int) error) error {
 	l := loop{ctx: ctx, tasks: n, f: f}
-	j := q.NewJob(l.step)
+	j := q.NewJob(func() bool {
+		if q.Helped != nil {
+			defer func(begin time.Time) { q.Helped.Add(int64(q.Scheduler.now().Sub(begin))) }(q.Scheduler.now())
+		}
+		return l.step()
+	})
 	j.Offer(max(n-1, 0))
 	for l.step() {
 		overload.Yield()

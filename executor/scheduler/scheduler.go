@@ -82,6 +82,8 @@ type Query struct {
 	Priority  priority.Priority
 	// Workers is the greatest number of goroutines that work on one job, including its owner. 0 means one.
 	Workers int
+	// Helped, if not nil, counts the nanoseconds that helpers spend in ForEach.
+	Helped *atomic.Int64
 }
 
 // Width returns the number of workers, at least one.

@@ -62,7 +62,7 @@ func (x *exchange) request(req *exec.ReadRequest) *distsql.Request {
 	out := x.r.request(x.txn.Txn, req)
 	out.Env = nil // the whole exchange falls back to the gateway, not a single request
 	if req.Stats != nil {
-		out.Stats = new(distsql.Stats)
+		out.Stats = distsql.NewStats(req.Stats.Now)
 		x.from, x.to = append(x.from, out.Stats), append(x.to, req.Stats)
 	}
 	return out

@@ -113,7 +113,7 @@ func (r *Reader) pushDown(ctx context.Context, dreq *distsql.Request, stats *exe
 	if stats == nil {
 		return distsql.Select(ctx, r.Client, dreq)
 	}
-	dreq.Stats = new(distsql.Stats)
+	dreq.Stats = distsql.NewStats(stats.Now)
 	op, err := distsql.Select(ctx, r.Client, dreq)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (m *measuredOperator) Close() error {
 // addStats adds the execution statistics of one request to a reader's statistics.
 func addStats(to *exec.ReaderStats, from *distsql.Stats) {
 	to.Tasks += from.Tasks
-	to.Add(from.Executors)
+	to.Add(from.Summaries())
 	if n := from.Tasks; n > 0 {
 		to.Detail = fmt.Sprintf("max: %s, min: %s, avg: %s, tot_proc_keys: %d, tot_keys: %d", exec.FormatTime(from.TaskMax),
 			exec.FormatTime(from.TaskMin), exec.FormatTime(from.TaskTotal/time.Duration(n)), from.ProcessedKeys, from.TotalKeys)

@@ -180,7 +180,7 @@ func (r *Reader) Find(ctx context.Context, req *exec.FindRequest) (*distsql.Foun
 	}
 	dreq := r.scanRequest(txn.Txn, &req.ReadRequest)
 	if req.Stats != nil {
-		dreq.Stats = new(distsql.Stats)
+		dreq.Stats = distsql.NewStats(req.Stats.Now)
 		defer addStats(req.Stats, dreq.Stats)
 	}
 	return distsql.LookUp(ctx, r.Client, dreq, req.Entries)

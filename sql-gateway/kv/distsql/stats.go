@@ -1,6 +1,7 @@
 package distsql
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -22,10 +23,36 @@ type Stats struct {
 	TotalKeys     uint64             // versions walked over
 	Executors     []executor.Summary // in DAG order, summed over tasks
 	Shares        Shares             // of each store, if these exchange rows
+
+	now        func() time.Time // may be nil
+	begin, end time.Time        // of the first task and the last
+}
+
+// NewStats returns the statistics of a request that begins now.
+func NewStats(now func() time.Time) *Stats { return &Stats{now: now, begin: now()} }
+
+// Summaries returns Executors. The time from the request to its last response is divided among them in proportion to their work.
+func (s *Stats) Summaries() []executor.Summary {
+	total := time.Duration(1)
+	for _, e := range s.Executors {
+		total += e.CPU
+	}
+	list := slices.Clone(s.Executors)
+	for i, e := range list {
+		list[i].Elapsed = time.Duration(float64(max(s.end.Sub(s.begin), 0)) * float64(e.CPU) / float64(total))
+	}
+	return list
+}
+
+func (s *Stats) noteResponse() {
+	if s.now != nil {
+		s.end = s.now()
+	}
 }
 
 // addBelow counts requests for the first executors of a DAG of n, of which the others ran elsewhere.
 func (s *Stats) addBelow(below *Stats, n int) {
+	s.noteResponse()
 	if s.Executors == nil {
 		s.Executors = make([]executor.Summary, n)
 	}
@@ -43,6 +70,7 @@ func (s *Stats) addBelow(below *Stats, n int) {
 }
 
 func (s *Stats) add(resp *tipb.SelectResponse, details *kvrpcpb.ExecDetailsV2) {
+	s.noteResponse()
 	if s.Executors == nil {
 		s.Executors = make([]executor.Summary, len(resp.ExecutionSummaries))
 	}

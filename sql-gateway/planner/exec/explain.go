@@ -22,7 +22,7 @@ type RunStats struct {
 
 	root    *executor.Stats
 	execs   map[physical.Node][]*tipb.Executor
-	inner   map[physical.Node][]*tipb.Executor // within what execs has: only their memory and files count
+	inner   map[physical.Node][]*tipb.Executor // within what execs has: only their resources count
 	readers map[*physical.Reader]*ReaderStats
 	// reversed has the joins whose sides have changed roles.
 	reversed map[physical.Node]bool
@@ -30,6 +30,7 @@ type RunStats struct {
 
 // ReaderStats is what the stores did for one reader. The session fills it, summing up where it reads more than once.
 type ReaderStats struct {
+	Now       func() time.Time
 	Tasks     int
 	Executors []executor.Summary // in DAG order
 	// joined is how many executors behind the first selection are joins with the keys of filters, which the plan does not show.
@@ -111,7 +112,7 @@ func (s *RunStats) reader(p *physical.Reader) *ReaderStats {
 		return nil
 	}
 	if s.readers[p] == nil {
-		s.readers[p] = &ReaderStats{}
+		s.readers[p] = &ReaderStats{Now: s.root.Now}
 	}
 	return s.readers[p]
 }
@@ -124,7 +125,7 @@ func (s *RunStats) summary(p physical.Node) executor.Summary {
 	}
 	for _, e := range s.inner[p] {
 		inner := s.root.Get(e)
-		sum.Add(executor.Summary{MemoryMax: inner.MemoryMax, Spilled: inner.Spilled})
+		sum.Add(executor.Summary{MemoryMax: inner.MemoryMax, Spilled: inner.Spilled, CPU: inner.CPU, Elapsed: inner.Elapsed})
 	}
 	if r, ok := p.(*physical.Reader); ok && s.readers[r] != nil {
 		sum.Spilled += s.readers[r].Spilled.Load()
@@ -209,7 +210,7 @@ func (x *explainer) node(p physical.Node, indent, branch, task string, where *si
 		e = p.Explain(x.values)
 	}
 	e.Task, e.Cost = task, physical.Cost(p)
-	x.line(indent+branch+physical.ExplainID(p)+x.roles[p], e, x.execution(p, where), x.measured(p, where))
+	x.line(indent+branch+physical.ExplainID(p)+x.roles[p], e, x.execution(p, where)+x.cpu(p, where), x.measured(p, where))
 	switch branch {
 	case "├─":
 		indent += "│ "
@@ -421,6 +422,19 @@ func (x *explainer) execution(p physical.Node, where *site) string {
 		}
 	}
 	return info
+}
+
+// cpu returns the end of an operator's execution info. Operators that wait for others have none, and stores up to 0.7.0
+// report none.
+func (x *explainer) cpu(p physical.Node, where *site) string {
+	switch p.(type) {
+	case *physical.Reader, *physical.Exchange, *physical.Lookup, *physical.Lock:
+		return ""
+	}
+	if sum := x.measured(p, where); sum != nil && sum.CPU > 0 {
+		return fmt.Sprintf(", cpu:%s, cores:%.1f", FormatTime(sum.CPU), sum.Cores())
+	}
+	return ""
 }
 
 // FormatTime writes a duration as EXPLAIN ANALYZE does, with as many digits as one reads.

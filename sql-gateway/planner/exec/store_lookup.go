@@ -87,7 +87,7 @@ func (l *lookupOp) findInStore(rt Finder, index *ReadRequest) error {
 		req.DAG = lookUpDAG(index.DAG, table.DAG, l.places)
 	}
 	if index.Stats != nil {
-		req.Stats = new(ReaderStats)
+		req.Stats = &ReaderStats{Now: o.env.Stats.Now}
 	}
 	found, err := rt.Find(o.ctx, req)
 	if err != nil || found == nil {

@@ -57,6 +57,7 @@ function facts(op) {
     Runs: op.inStore ? "in the stores, for each region; times are sums" : "in the gateway",
     Rows: [!Number.isNaN(op.rows) && count(op.rows), estimate].filter(Boolean).join(", "),
     Time: op.execution && `${duration(op.own)} by itself, ${share}; ${duration(op.time)} with its inputs`,
+    CPU: op.cores && `${duration(op.cpu)} on ${op.cores} cores`,
     Memory: op.memory,
     Spilled: op.disk,
     Reads: op.access,

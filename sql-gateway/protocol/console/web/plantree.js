@@ -36,6 +36,8 @@ export function operators({ columns, rows }) {
 // measure sets time, which includes the inputs, and own, which does not. The inputs must have been measured.
 function measure(op) {
   op.time = milliseconds(op.execution, "time|proc");
+  op.cpu = milliseconds(op.execution, "cpu");
+  op.cores = /\bcores:([\d.]+)/.exec(op.execution)?.[1];
   const sum = (inputs, get) => inputs.reduce((total, input) => total + get(input), 0);
   if (op.inStore) {
     // Stores report the sum over all regions. Their input from the gateway was complete before they began.
