@@ -16,8 +16,7 @@ type indexTable struct {
 	buckets []bucket
 	entries []indexEntry // those of a bucket side by side
 
-	bits          *keyBitmap // nil: there are none
-	looked, found int        // keys, until bitmapSampleProbes
+	bits *keyBitmap // nil: there are none
 
 	probe *indexProbe // nil: nothing was looked for yet
 }
@@ -147,15 +146,10 @@ func (t *indexTable) find(keys *batchKeys, out []int32) []int32 {
 	if t.probe == nil {
 		t.probe = &indexProbe{}
 	}
-	some := t.findSome
-	if t.usesBitmap() {
-		some = t.findByBitmap
-	}
 	for from := 0; from < len(out); from += len(t.probe.hashes) {
 		to := min(from+len(t.probe.hashes), len(out))
-		some(keys.words[from:to], out[from:to])
+		t.findSome(keys.words[from:to], out[from:to])
 	}
-	t.sampleMatches(out)
 	return out
 }
 
@@ -167,11 +161,6 @@ type indexProbe struct {
 	at      [512]int32 // the first entry that may have the key, -1 if there is none
 	entries [512]indexEntry
 	others  [512]int32 // rows that need a search
-
-	// of findByBitmap: keys that may be there, their rows, and their numbers
-	words [512]uint64
-	rows  [512]int32
-	ids   [512]int32
 }
 
 func (t *indexTable) findSome(words []uint64, out []int32) {

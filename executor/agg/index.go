@@ -93,7 +93,7 @@ func (g *Grouper) indexFor(b *indexBuild) (index, error) {
 		optimization.DirectIndexing.Applied()
 		return newRankTable(lo, span, r.ascending), nil
 	case span < uint64(max(bitmapMaxSpan, bitmapSpanPerKey*b.rows)):
-		return newIndexTable(b.rows, &keyBitmap{lo: lo, span: span, after: expr.Threshold(g.x, bitmapSampleProbes, 16)}), nil
+		return newIndexTable(b.rows, &keyBitmap{lo: lo, span: span}), nil
 	}
 	return newIndexTable(b.rows, nil), nil
 }

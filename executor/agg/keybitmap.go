@@ -10,15 +10,13 @@ import (
 	"github.com/scree-db/scree/internal/simd"
 )
 
-// keyBitmap is an exact bitmap filter in front of a join's hash table, with one bit for each integer from the least key to the
-// greatest. In a selective join most probe keys are absent, and testing a bit takes a fraction of the time of a hash lookup. It
-// requires a single integer key whose range is within bitmapMaxSpan or bitmapSpanPerKey.
+// keyBitmap has the bits of Members, one for each integer from the least key of an index to the greatest. It requires a single
+// integer key whose range is within bitmapMaxSpan or bitmapSpanPerKey.
 //
 // All finders of a table share the bitmap, and may run concurrently. The first that needs the bits builds them under once. Nothing
 // changes afterwards.
 type keyBitmap struct {
 	lo, span uint64
-	after    int // see bitmapSampleProbes
 	once     sync.Once
 	bits     []uint64
 }
@@ -29,10 +27,6 @@ const (
 	// neighbouring bits.
 	bitmapMaxSpan    = 8 << 20
 	bitmapSpanPerKey = 512
-	// bitmapSampleProbes is the number of probes after which a finder decides whether to use the bitmap. It does if less than
-	// 1/bitmapMatchRatio of them matched.
-	bitmapSampleProbes = 32 << 10
-	bitmapMatchRatio   = 4
 )
 
 // get returns the bitmap of t's keys, and builds it on first use.
@@ -125,36 +119,4 @@ func among[S simd.Narrow](m *Members, numbers []S, p *column.Packed, sel, dst []
 	dst = slices.Grow(dst, considered)
 	rows := simd.SelectMembers(dst[n:], numbers, sel, simd.Members{Bits: m.bits, Span: m.span}, p.Base-m.lo, p.Shift, false)
 	return dst[:n+len(rows)]
-}
-
-// usesBitmap reports whether find tests the bitmap before the hash table.
-func (t *indexTable) usesBitmap() bool {
-	return t.bits != nil && t.looked >= t.bits.after && t.found < t.looked/bitmapMatchRatio
-}
-
-// sampleMatches counts probes and matches until there are enough for usesBitmap to decide.
-func (t *indexTable) sampleMatches(out []int32) {
-	if t.bits == nil || t.looked >= t.bits.after {
-		return
-	}
-	t.looked += len(out)
-	for _, id := range out {
-		t.found += int(^uint32(id) >> 31)
-	}
-}
-
-// findByBitmap is findSome for up to 512 keys of which few match. It probes the hash table only for the keys that pass the bitmap.
-func (t *indexTable) findByBitmap(words []uint64, out []int32) {
-	bits, lo, span, p, n := t.bits.get(t), t.bits.lo, t.bits.span, t.probe, 0
-	for i, k := range words {
-		out[i] = -1
-		p.rows[n&511], p.words[n&511] = int32(i), k
-		if at := k - lo; at <= span {
-			n += int(bits[at/64] >> (at % 64) & 1)
-		}
-	}
-	t.findSome(p.words[:n], p.ids[:n])
-	for j, i := range p.rows[:n] {
-		out[i] = p.ids[j]
-	}
 }

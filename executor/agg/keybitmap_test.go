@@ -51,8 +51,8 @@ func TestMembersMatchFind(t *testing.T) {
 	})
 }
 
-// A table with a low match rate switches to its bitmap, and returns the same results.
-func TestSelectiveProbesUseKeyBitmap(t *testing.T) {
+// A hash table finds the few keys that it has among many others.
+func TestSelectiveProbes(t *testing.T) {
 	const keys, span = 500, 1 << 20
 	ft := &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -70,7 +70,7 @@ func TestSelectiveProbesUseKeyBitmap(t *testing.T) {
 	require.NoError(t, err)
 	known := b.I64
 	for _, finder := range []*Grouper{g, g.Finder()} {
-		for range 2 * bitmapSampleProbes / column.BatchSize {
+		for range 16 {
 			probe := column.NewBuilder(ft, 0)
 			for i := range column.BatchSize {
 				if i%20 == 0 {
@@ -87,6 +87,5 @@ func TestSelectiveProbesUseKeyBitmap(t *testing.T) {
 				require.Equal(t, want, id)
 			}
 		}
-		require.True(t, finder.keyed().(*indexTable).usesBitmap())
 	}
 }
