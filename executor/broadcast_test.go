@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/codec/columntest"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/executor/scheduler"
 	_ "github.com/scree-db/scree/tests/lib/seeded"
 )
 
@@ -335,4 +336,25 @@ func TestBroadcastReserve(t *testing.T) {
 		b.Close()
 		require.Zero(t, process.Used())
 	}
+}
+
+// A request that waits for another to make the table gives up its slot, and has it again afterwards.
+func TestBroadcastWaitsWithoutSlot(t *testing.T) {
+	shared := broadcastFrom(t, tbl(types(bigint, bigint), "1,2"), nil)
+	s, env := scheduler.New(scheduler.Options{Cores: 1}), testEnv()
+	env.Slot = s.NewSlot(0)
+	require.NoError(t, env.Slot.Acquire(t.Context()))
+	plan := joinSpec{tp: tipb.JoinType_TypeSemiJoin, innerIdx: 1}.plan()
+	join, err := newHashJoin(plan.Join, []Operator{NewValues(shared.fields), shared.Source()}, env)
+	require.NoError(t, err)
+
+	shared.mu.Lock() // as the other request would
+	done := make(chan error)
+	go func() { done <- Drain(t.Context(), join) }()
+	other := s.NewSlot(0)
+	require.NoError(t, other.Acquire(t.Context()))
+	other.Release()
+	shared.mu.Unlock()
+	require.NoError(t, errors.Join(<-done, join.Close()))
+	require.True(t, env.Slot.Held())
 }
