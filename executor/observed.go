@@ -49,7 +49,7 @@ type teamMeter struct {
 	since  time.Time // of the first running step
 }
 
-// workerSummary is what a Worker's copy of an operator has done.
+// workerSummary counts the work of one Worker in the operator that of belongs to.
 type workerSummary struct {
 	Summary
 	of *Summary
