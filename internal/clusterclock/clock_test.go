@@ -138,8 +138,10 @@ func TestSuspendedMachineDoesNotSetTime(t *testing.T) {
 		for _, p := range stopped {
 			p.Stop()
 		}
+		suspended.Stop()
+		suspended.Suspend(time.Hour)
 		time.Sleep(time.Hour)
-		suspended.Suspend(time.Hour / 2)
+		suspended.Resume()
 	}
 	synctest.Test(t, func(t *testing.T) { // a process that starts cannot tell which of the two clocks is wrong
 		n, all := start(t, "a:1", "b:1", "c:1")

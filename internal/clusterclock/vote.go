@@ -42,8 +42,8 @@ type reading struct {
 	clock span
 	opinion
 	at time.Duration // on the monotonic clock
-	// void is set after a step of this machine's clock. If the machine was suspended, the monotonic clock has stood still, and all
-	// earlier readings are off. The other machine then abstains until its next reading.
+	// void is set after a step of this machine's clock, or if another one is suddenly far ahead. If the machine was suspended, the
+	// monotonic clock has stood still, and all earlier readings are off. The other machine then abstains until its next reading.
 	void bool
 }
 
@@ -76,10 +76,26 @@ type verdict struct {
 // record stores the reading of a voter. The caller holds mu, and calls decide.
 func (c *Clock) record(voter string, r reading) {
 	c.noticeStep()
-	_, known := c.readings[voter]
-	if voter != c.voter && r.clock.lo <= r.clock.hi && r.clock.hi-r.clock.lo <= MaxOffset && (known || len(c.readings) < votersMax) {
-		c.readings[voter], c.heard = r, r.at
+	last, known := c.readings[voter]
+	if voter == c.voter || r.clock.lo > r.clock.hi || r.clock.hi-r.clock.lo > MaxOffset || !known && len(c.readings) >= votersMax {
+		return
 	}
+	if v := c.verdict.Load(); v.agreed && r.clock.lo > v.now+TieMax && !(known && last.clock.agrees(r.clock)) {
+		c.voidReadings() // this machine may have been suspended since it took them
+	}
+	c.readings[voter], c.heard = r, r.at
+}
+
+// voidReadings has the other machines abstain until they are read again. The caller holds mu.
+func (c *Clock) voidReadings() {
+	for voter, r := range c.readings {
+		r.void = true
+		c.readings[voter] = r
+	}
+	if c.local != nil {
+		c.local.void = true
+	}
+	c.wakeUp()
 }
 
 // noticeStep updates own, and voids the readings if it has stepped. The caller holds mu.
@@ -87,14 +103,7 @@ func (c *Clock) noticeStep() (elapsed time.Duration) {
 	own, elapsed := c.readOwn()
 	if step := own - c.own; step.Abs() >= stepMin {
 		c.log.Warn("this machine's clock has stepped", "by", step.Round(time.Millisecond))
-		for voter, r := range c.readings {
-			r.void = true
-			c.readings[voter] = r
-		}
-		if c.local != nil {
-			c.local.void = true
-		}
-		c.wakeUp()
+		c.voidReadings()
 	}
 	c.own = own
 	return elapsed

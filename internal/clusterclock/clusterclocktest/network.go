@@ -20,7 +20,7 @@ import (
 // Machine is a wall clock that can be set. The zero value is right.
 type Machine struct{ skew, lost atomic.Int64 }
 
-// Suspend has the effect of a suspension of length d that has just ended: both clocks have missed that time.
+// Suspend makes both clocks miss a time of length d.
 func (m *Machine) Suspend(d time.Duration) { m.lost.Add(int64(d)) }
 
 // Set makes the clock wrong by d.
@@ -49,8 +49,8 @@ type Network struct {
 type Process struct {
 	*clusterclock.Clock
 	Machine
-	// Stop ends the process. The end of the test does so too.
-	Stop func()
+	// Stop ends the process. The end of the test does so too. Resume continues it with its memory.
+	Stop, Resume func()
 }
 
 // Start starts a process at host:port, whose clock is wrong by skew.
@@ -63,17 +63,22 @@ func (n *Network) Start(t testing.TB, addr string, skew time.Duration) *Process 
 	p.Set(skew)
 	p.Clock = clusterclock.New(clusterclock.Options{Host: host, Process: port, Source: p.Source()})
 	p.SetMembers(slices.DeleteFunc(slices.Clone(n.Members), func(member string) bool { return member == addr }))
-	n.processes.Store(addr, p)
-	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	if !slices.Contains(n.Old, addr) {
-		running.Go(func() { p.Run(ctx, clusterclock.Network{Client: &http.Client{Transport: n}, Scheme: "http"}) })
+	var cancel context.CancelFunc
+	p.Resume = func() {
+		var ctx context.Context
+		ctx, cancel = context.WithCancel(context.Background())
+		n.processes.Store(addr, p)
+		if !slices.Contains(n.Old, addr) {
+			running.Go(func() { p.Run(ctx, clusterclock.Network{Client: &http.Client{Transport: n}, Scheme: "http"}) })
+		}
 	}
 	p.Stop = func() {
 		n.processes.CompareAndDelete(addr, p)
 		cancel()
 		running.Wait()
 	}
+	p.Resume()
 	t.Cleanup(p.Stop)
 	return p
 }
