@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
@@ -38,6 +39,9 @@ type parallelScan struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 	groups executor.SharedGroups
+	// The request's goroutine has taken its last morsel, of so many blocks, at that time.
+	taken   int
+	takenAt time.Time
 
 	mu      sync.Mutex
 	blocks  []*columnar.Block
@@ -50,10 +54,12 @@ type parallelScan struct {
 }
 
 const (
-	// morselBlocks is the number of blocks in a morsel. They are adjacent, because adjacent rows often belong to the same groups.
+	// morselBlocks is the greatest number of blocks in a morsel. They are adjacent, because adjacent rows often belong to the same
+	// groups. Morsels shrink with the queue, so that the workers end together.
 	morselBlocks = 8
-	// workerBlocksMin is the minimum number of queued blocks that justifies starting a worker.
+	// A worker is justified by workerBlocksMin queued blocks, or by fewer that are expected to take workerTimeMin.
 	workerBlocksMin = 16
+	workerTimeMin   = time.Millisecond
 )
 
 func (c *parallelScan) workerThreshold() int {
@@ -192,13 +198,28 @@ func (c *parallelScan) nextMorsel(mayStartWorker bool) ([]*columnar.Block, error
 	if c.err != nil {
 		return nil, c.err
 	}
-	n := min(expr.Threshold(c.run.env.Expr, morselBlocks, 1), len(c.blocks))
+	share := len(c.blocks) / (2 * c.run.e.opts.Concurrency)
+	n := min(expr.Threshold(c.run.env.Expr, morselBlocks, 1), max(share, 1), len(c.blocks))
 	morsel := c.blocks[:n:n]
-	c.blocks = c.blocks[n:]
-	for more := mayStartWorker && len(c.blocks) >= c.workerThreshold(); more && c.startWorker(); {
-		more = c.run.slot.Held() && len(c.blocks) >= (c.workers+1)*c.workerThreshold() // leave a slot for this goroutine
+	if c.blocks = c.blocks[n:]; !mayStartWorker {
+		return morsel, nil
+	}
+	each := c.blocksPerWorker(n)
+	for more := len(c.blocks) >= each; more && c.startWorker(); {
+		more = c.run.slot.Held() && len(c.blocks) >= (c.workers+1)*each // leave a slot for this goroutine
 	}
 	return morsel, nil
+}
+
+// blocksPerWorker returns the number of queued blocks that justify a worker, by the time of the last morsel of the request's
+// goroutine. That now takes one of n blocks.
+func (c *parallelScan) blocksPerWorker(n int) int {
+	blocks, now := c.workerThreshold(), c.run.e.opts.Now()
+	if took := now.Sub(c.takenAt); c.taken > 0 && took > 0 {
+		blocks = min(blocks, 1+int(time.Duration(c.taken)*workerTimeMin/took))
+	}
+	c.taken, c.takenAt = n, now
+	return blocks
 }
 
 // startWorker starts a worker if a slot is free, and reports whether it did. The caller holds mu.
