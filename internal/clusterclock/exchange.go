@@ -214,6 +214,9 @@ func (c *Clock) roundTrip(ctx context.Context, n Network, addr string, p *peer) 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p.last, p.received = response, received
+	if s.first { // the next request must not claim an old majority
+		c.noticeLead(response.Voter, s.reading)
+	}
 	return s, nil
 }
 

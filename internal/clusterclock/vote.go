@@ -76,14 +76,20 @@ type verdict struct {
 // record stores the reading of a voter. The caller holds mu, and calls decide.
 func (c *Clock) record(voter string, r reading) {
 	c.noticeStep()
-	last, known := c.readings[voter]
+	_, known := c.readings[voter]
 	if voter == c.voter || r.clock.lo > r.clock.hi || r.clock.hi-r.clock.lo > MaxOffset || !known && len(c.readings) >= votersMax {
 		return
 	}
-	if v := c.verdict.Load(); v.agreed && r.clock.lo > v.now+TieMax && !(known && last.clock.agrees(r.clock)) {
-		c.voidReadings() // this machine may have been suspended since it took them
-	}
+	c.noticeLead(voter, r)
 	c.readings[voter], c.heard = r, r.at
+}
+
+// noticeLead voids the readings if a clock is suddenly far ahead: this machine may have been suspended. The caller holds mu.
+func (c *Clock) noticeLead(voter string, r reading) {
+	last, known := c.readings[voter]
+	if v := c.verdict.Load(); v.agreed && r.clock.lo > v.now+TieMax && !(known && last.clock.agrees(r.clock)) {
+		c.voidReadings()
+	}
 }
 
 // voidReadings has the other machines abstain until they are read again. The caller holds mu.
