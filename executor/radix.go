@@ -71,13 +71,6 @@ func radixRangeOf(i, n int) radixRange {
 	return radixRange{i * radixBuckets / n, (i + 1) * radixBuckets / n}
 }
 
-func (r radixRange) rowsIn(chunks []*radixChunk) (rows int) {
-	for _, c := range chunks {
-		rows += int(c.starts[r.to] - c.starts[r.from])
-	}
-	return rows
-}
-
 // radixReader collects the rows of a partition into batches. It belongs to one worker.
 type radixReader struct{ cols []*column.Builder }
 
