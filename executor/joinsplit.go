@@ -169,7 +169,9 @@ func (s *joinSplit) nextBatch(ctx context.Context) (b Batch, err error) {
 			err = j.parallel.start(ctx, s.morsels(width), s.env, optimization.ParallelJoin)
 			continue
 		}
-		s.part, err = s.open(s.next, s.env)
+		if s.part, err = s.open(s.next, s.env); err == nil && j.parallel.accepted {
+			AcceptMorsels(s.part.Operator)
+		}
 		s.next++
 	}
 	if errors.Is(err, io.EOF) { // no worker runs
