@@ -78,6 +78,10 @@ func orderedPlans() map[optimization.ID]map[string]*tipb.Executor {
 		return windowOf(child, []*tipb.ByItem{text}, []*tipb.ByItem{number}, nil, fn(tipb.ExprType_Rank, bigint),
 			fn(tipb.ExprType_CumeDist, double), fn(tipb.ExprType_Lead, folded, col(1, folded)), fn(tipb.ExprType_Max, bigint, byZero))
 	}
+	totals := func(child *tipb.Executor, partition ...*tipb.ByItem) *tipb.Executor {
+		return windowOf(child, partition, nil, InAnyOrder(), fn(tipb.ExprType_Count, bigint, intConst(1)),
+			fn(tipb.ExprType_Max, bigint, byZero))
+	}
 	return map[optimization.ID]map[string]*tipb.Executor{
 		optimization.ParallelSort: {
 			"sort":             sortOf(leaf(0), text, number),
@@ -92,10 +96,13 @@ func orderedPlans() map[optimization.ID]map[string]*tipb.Executor {
 			"computed first":   topNOf(leaf(0), 20, computed),
 		},
 		optimization.ParallelWindow: {
-			"window":              ranks(sortOf(leaf(0), text, number)),
-			"window above window": ranks(ranks(sortOf(leaf(0), text, number))),
-			"join above window":   joinedWith(ranks(sortOf(leaf(0), text, number))),
-			"sort above window":   sortOf(ranks(sortOf(leaf(0), text, number)), number),
+			"window":                 ranks(sortOf(leaf(0), text, number)),
+			"totals":                 totals(leaf(0), text, number),
+			"totals by computed key": totals(leaf(0), computed),
+			"totals between joins":   joinedWith(totals(joinedWith(leaf(0)), text)),
+			"window above window":    ranks(ranks(sortOf(leaf(0), text, number))),
+			"join above window":      joinedWith(ranks(sortOf(leaf(0), text, number))),
+			"sort above window":      sortOf(ranks(sortOf(leaf(0), text, number)), number),
 		},
 	}
 }

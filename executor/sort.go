@@ -104,15 +104,6 @@ func (s *sorted) Close() error {
 // AcceptMorsels is called by the function of that name.
 func (s *sorted) AcceptMorsels() { s.ranges.accepted = true }
 
-// allowWorkers lets workers read the input, with the readers that stage builds.
-func (s *sorted) allowWorkers(stage Stage) {
-	exprs := make([]*tipb.Expr, 0, 8)
-	for _, item := range s.items {
-		exprs = append(exprs, item.Expr)
-	}
-	s.input.allowWorkers(exprs, stage)
-}
-
 // keptRowsMin is the number of rows from which a lasting batch is kept instead of copied.
 const keptRowsMin = 256
 
@@ -333,7 +324,7 @@ func (s sortOp) Next(ctx context.Context) (Batch, error) {
 
 func (s sortOp) consume(ctx context.Context) error {
 	if s.env.runsPipelines(optimization.ParallelSort) {
-		s.allowWorkers(func(w *Worker, in Operator) (Operator, error) { return newSortReader(s.items, in, w.Env) })
+		s.input.allowWorkers(s.items, func(w *Worker, in Operator) (Operator, error) { return newSortReader(s.items, in, w.Env) })
 	}
 	for {
 		b, lasting, err := s.input.next(ctx)
@@ -355,7 +346,7 @@ func (s *sorted) wanted(b Batch) []int32 {
 	if s.bar == nil {
 		return b.Sel
 	}
-	keys := pickColumns(b.Cols, s.reader.places)
+	keys := elementsAt(b.Cols, s.reader.places)
 	rows, goOn := s.bar.filter(b, keys[:s.keys], &s.specs[s.keys], keys[s.keys])
 	if rows != nil && len(rows) < b.Len() {
 		s.usage.Record(optimization.TopNThreshold)

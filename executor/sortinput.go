@@ -144,9 +144,9 @@ type orderedInput struct {
 	team   parallelOutput
 }
 
-// allowWorkers lets workers run the stage, which evaluates the given expressions, if the statement may start a pipeline.
-func (o *orderedInput) allowWorkers(exprs []*tipb.Expr, stage Stage) {
-	if o.env.runsPipelines(o.id) && !anyVolatile(exprs) {
+// allowWorkers lets workers run the stage, which evaluates the given keys, if the statement may start a pipeline.
+func (o *orderedInput) allowWorkers(keys []*tipb.ByItem, stage Stage) {
+	if o.env.runsPipelines(o.id) && !slices.ContainsFunc(keys, func(k *tipb.ByItem) bool { return expr.IsVolatile(k.Expr) }) {
 		o.stage = stage
 		AcceptMorsels(o.in)
 	}

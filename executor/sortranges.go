@@ -233,7 +233,7 @@ func (r *rangeSort) sortRange(ctx context.Context, at int, w *rangeWorker, shape
 	for row := range int32(w.cols[0].Len()) {
 		w.order = append(w.order, row)
 	}
-	s := newSorter(ctx, r.x, r.specs, pickColumns(cols, r.places))
+	s := newSorter(ctx, r.x, r.specs, elementsAt(cols, r.places))
 	if last := w.sorter; last != nil {
 		s.items, s.byWords.spare, s.keys = last.items, last.byWords.spare, last.keys
 	}

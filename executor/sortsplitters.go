@@ -118,7 +118,7 @@ func (s *splitters) assign(c *sortChunk, places []int, w *rangeWorker) {
 	c.ranges = make([]uint16, c.rows)
 	at := 0
 	for _, p := range c.pieces {
-		s.findRanges(c.ranges[at:at+p.Rows], pickColumns(p.Cols, places), c.first+at, w)
+		s.findRanges(c.ranges[at:at+p.Rows], elementsAt(p.Cols, places), c.first+at, w)
 		at += p.Rows
 	}
 	c.starts = make([]int32, s.ranges()+1)

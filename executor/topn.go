@@ -92,7 +92,7 @@ func (t *topN) Next(ctx context.Context) (Batch, error) {
 
 func (t *topN) consume(ctx context.Context) error {
 	if t.reader.scan == nil && t.env.runsPipelines(optimization.ParallelSort) {
-		t.allowWorkers(t.newReader)
+		t.input.allowWorkers(t.items, t.newReader)
 	}
 	for t.limit > 0 {
 		b, lasting, err := t.input.next(ctx)

@@ -325,3 +325,20 @@ func TestWindowTotals(t *testing.T) {
 	}
 	require.NotZero(t, fs.Written(), "nothing went to files")
 }
+
+// NULL equals only NULL in the partitions of a hash window, for each type of key and each pair of them.
+func TestWindowTotalsWithNullKeys(t *testing.T) {
+	in, n := randomTable(4, 2000, 3), len(spillFields)
+	count, byRow := fn(tipb.ExprType_Count, bigint, intConst(1)), by(false, col(4, bigint))
+	for pair := range n * n {
+		var partition []*tipb.ByItem
+		for _, key := range slices.Compact([]int{pair / n, pair % n}) {
+			partition = append(partition, by(false, col(key, spillFields[key])))
+		}
+		want, err := rowsUnder(t, testEnv(), sortOf(windowOf(sortOf(leaf(0), partition...), partition, nil, nil, count), byRow), in)
+		require.NoError(t, err)
+		got, err := rowsUnder(t, testEnv(), windowOf(leaf(0), partition, nil, InAnyOrder(), count), in)
+		require.NoError(t, err)
+		require.True(t, slices.Equal(want, got), pair)
+	}
+}

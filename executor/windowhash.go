@@ -1,16 +1,20 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"math"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // InAnyOrder returns the frame that marks a Window as a hash window: its functions aggregate whole partitions, and its input need
@@ -32,178 +36,216 @@ func isInAnyOrder(f *tipb.WindowFrame) bool {
 //
 //	Window[SUM(v) OVER (PARTITION BY k)](Sort[k](x))  =>  hashWindow(x)
 //
-// Precondition: the window has a PARTITION BY and the frame InAnyOrder. Each partition is a group of a hash aggregation. The rows
-// are buffered with their partition numbers in a log, which can spill. When the input ends, they are replayed with the results
-// appended.
+// Precondition: the window has a PARTITION BY and the frame InAnyOrder. It keeps its input in a log, which can spill. Both passes
+// over the rows are parallel pipelines:
+//
+//	input, appended to the log -> aggregation by k -> totals
+//	batches of the log         -> look up the totals of k -> ...
 type hashWindow struct {
-	in         Operator
-	fields     []*tipb.FieldType
-	eval       *windowColumns
-	keys       []int // indexes of the partition columns
-	partitions *agg.Grouper
-	numbers    []uint32 // partition number of each row of the batch
-	totals     []windowTotal
-	log        rowLog // the input columns, then the partition number
-	rows       *cursor
-	next       int64
-	ready      bool
+	env    *Env
+	fields []*tipb.FieldType
+	keys   []int // among the columns of the log: those of the input, then the computed keys
+	input  orderedInput
+	log    rowLog
+	groups Operator // the aggregation; nil once it is closed
+	rest   Operator // returns the rows that no pipeline has taken; nil until the totals are known
+	source batchSource
+	out    parallelOutput
+
+	// These are read-only in the second pass.
+	totals     []arrow.Array // of each function, by partition
+	index      *agg.Grouper
+	null       int32 // the partition whose only key is NULL, if there is one
+	totalBytes int64
 	account
 }
 
-// windowTotal is the state of one window aggregate.
-type windowTotal struct {
-	args []int // indexes of the argument columns
-	acc  agg.Accumulator
-	out  arrow.Array // the result per partition, set when the input ends
-}
-
 func newHashWindow(d *tipb.Window, in Operator, env *Env) (*hashWindow, error) {
-	inputs := in.Fields()
-	w := &hashWindow{
-		in: in, account: newAccount(env),
-		eval: &windowColumns{inputs: len(inputs), in: inputs, exprs: exprSet{input: inputs, env: env}},
-	}
-	types := make([]*tipb.FieldType, len(d.PartitionBy))
-	for i, item := range d.PartitionBy {
-		index, ft, err := w.eval.add(item.GetExpr())
-		if err != nil {
-			return nil, err
-		}
-		w.keys, types[i] = append(w.keys, index), ft
-	}
-	var err error
-	if w.partitions, err = agg.NewGrouperFor(types, env.Expr); err != nil {
+	r, err := newSortReader(d.PartitionBy, in, env)
+	if err != nil {
 		return nil, err
 	}
-	w.fields = append(w.fields, inputs...)
+	w := &hashWindow{env: env, fields: slices.Clip(in.Fields()), keys: r.places, account: newAccount(env)}
+	w.input = orderedInput{env: env, id: optimization.ParallelWindow, in: in, local: r, costly: r.computesKeys()}
+	w.log.types, w.log.dir = r.types, w.dir
+	groups := new(tipb.Aggregation)
+	for _, at := range r.places {
+		ref := &tipb.Expr{Tp: tipb.ExprType_ColumnRef, FieldType: r.types[at], Val: memcmp.AppendInt64(nil, int64(at))}
+		groups.GroupBy = append(groups.GroupBy, ref)
+	}
 	for _, f := range d.FuncDesc {
 		if f.GetFieldType() == nil {
 			return nil, &UnsupportedError{What: "window function without a type"}
 		}
-		if err := w.add(f, env); err != nil {
-			return nil, err
-		}
+		plain := *f
+		plain.AggFuncMode = nil
+		groups.AggFunc, w.fields = append(groups.AggFunc, &plain), append(w.fields, f.FieldType)
 	}
-	number := &tipb.FieldType{Tp: column.TypeLongLong, Flag: column.FlagUnsigned | column.FlagNotNull}
-	w.log.types, w.log.dir = append(inputs[:len(inputs):len(inputs)], number), w.dir
-	w.rows = w.log.newCursor()
-	return w, nil
-}
-
-func (w *hashWindow) add(f *tipb.Expr, env *Env) (err error) {
-	plain := *f
-	plain.AggFuncMode = nil
-	var t windowTotal
-	types := make([]*tipb.FieldType, len(f.Children))
-	for i, arg := range f.Children {
-		index, ft, err := w.eval.add(arg)
-		if err != nil {
-			return err
-		}
-		t.args, types[i] = append(t.args, index), ft
+	if w.index, err = agg.NewGrouperFor(typesOf(r.exprs), env.Expr); err != nil {
+		return nil, err
 	}
-	t.acc, err = agg.New(&plain, types, env.Expr)
-	w.totals, w.fields = append(w.totals, t), append(w.fields, f.FieldType)
-	return err
+	w.input.allowWorkers(d.PartitionBy, func(worker *Worker, in Operator) (Operator, error) {
+		return newSortReader(d.PartitionBy, in, worker.Env)
+	})
+	whole := &Env{Expr: env.Expr, Memory: env.Memory, Spill: env.Spill, Parallel: env.Parallel, Sequential: env.Sequential}
+	w.groups, err = newAggregation(&tipb.Executor{Aggregation: groups}, []Operator{&logPass{w: w}}, whole)
+	return w, err
 }
 
 func (w *hashWindow) Fields() []*tipb.FieldType { return w.fields }
+func (w *hashWindow) AcceptMorsels()            { w.out.accepted = true }
+func (w *hashWindow) Lasting() bool             { return true }
 
 func (w *hashWindow) Close() error {
+	err := errors.Join(w.out.close(), w.closeGroups(), w.input.team.close(), w.input.in.Close(), w.log.close())
 	w.account.close()
-	return errors.Join(w.in.Close(), w.log.close())
+	return err
+}
+
+func (w *hashWindow) closeGroups() (err error) {
+	if w.groups != nil {
+		err, w.groups = w.groups.Close(), nil
+	}
+	return err
 }
 
 func (w *hashWindow) Next(ctx context.Context) (Batch, error) {
-	if !w.ready {
-		if err := w.consume(ctx); err != nil {
+	if w.rest == nil {
+		if err := w.start(ctx); err != nil {
 			return Batch{}, err
 		}
 	}
-	if w.next == w.log.end {
-		return Batch{}, io.EOF
+	if b, err := w.out.next(ctx); !errors.Is(err, io.EOF) {
+		return b, err
 	}
-	b, _, err := w.rows.at(w.next)
-	if err != nil {
-		return Batch{}, err
-	}
-	inputs := len(b.Cols) - 1
-	of := make([]int32, b.Rows)
-	for i, n := range b.Cols[inputs].(*array.Uint64).Uint64Values() {
-		of[i] = int32(n)
-	}
-	out := Batch{Cols: b.Cols[:inputs:inputs], Rows: b.Rows}
-	for _, t := range w.totals {
-		out.Cols = append(out.Cols, column.Gather(t.out, of))
-	}
-	w.next += int64(b.Rows)
-	w.rows.forget(w.next)
-	return out, w.log.forget(w.next)
+	return w.source.next(ctx, w.rest)
 }
 
-// consume reads all input and finalizes the aggregates.
-func (w *hashWindow) consume(ctx context.Context) error {
-	for {
-		b, err := w.in.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return err
-		}
-		if err := w.addBatch(b); err != nil {
-			return err
-		}
-	}
-	w.ready = true
-	for i := range w.totals {
-		t := &w.totals[i]
-		var err error
-		if t.out, err = t.acc.Final(0, w.partitions.Len()); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// addBatch aggregates b and appends it to the log, which spills if memory runs low.
-func (w *hashWindow) addBatch(b Batch) error {
-	b, err := w.eval.dense(b, hasStableBatches(w.in))
-	if err != nil || b.Rows == 0 {
+// start computes the totals, and begins the second pass.
+func (w *hashWindow) start(ctx context.Context) error {
+	if err := w.aggregate(ctx); err != nil {
 		return err
 	}
-	w.numbers = w.partitions.Group(pickColumns(b.Cols, w.keys), b.Rows, w.numbers)
-	size := w.partitions.Bytes()
-	for _, t := range w.totals {
-		t.acc.Resize(w.partitions.Len())
-		if err := t.acc.Update(w.numbers, pickColumns(b.Cols, t.args)); err != nil {
-			return err
-		}
-		size += t.acc.Bytes()
+	scan := &logPass{w: w, rows: w.log.newCursor()}
+	w.rest = &totalsLookup{Operator: scan, w: w, index: w.index}
+	if !w.env.runsPipelines(optimization.ParallelWindow) || w.log.end < int64(parallelThreshold(w.env.Expr)) {
+		return nil
 	}
-	numbers := make([]uint64, b.Rows)
-	for i, n := range w.numbers {
-		numbers[i] = uint64(n)
-	}
-	number := column.Primitive(column.Uint64, b.Rows, arrow.Uint64Traits.CastToBytes(numbers), nil, 0)
-	w.log.append(Batch{Cols: append(b.Cols[:w.eval.inputs:w.eval.inputs], number), Rows: b.Rows})
-	tight, err := w.resize(size + w.log.bytes)
-	if !tight {
+	m := w.source.morsels(scan).Then(func(_ *Worker, in Operator) (Operator, error) {
+		return &totalsLookup{Operator: in, w: w, index: w.index.Finder()}, nil
+	})
+	return w.out.start(ctx, m, w.env, optimization.ParallelWindow)
+}
+
+// charge updates the account, and spills the log a little before memory is tight, so that the aggregation need not spill.
+func (w *hashWindow) charge() error {
+	tight, err := w.resize(w.log.bytes + w.totalBytes)
+	if !tight && (w.dir == nil || !w.memory.tightWith(w.log.bytes, w.memory.Share(8, math.MaxInt64))) {
 		return err
 	}
 	if err := w.log.spill(); err != nil {
 		return err
 	}
-	return w.set(size)
+	return w.set(w.totalBytes)
 }
 
-// pickColumns returns the columns at the given indexes.
-func pickColumns(cols []arrow.Array, indexes []int) []arrow.Array {
-	out := make([]arrow.Array, len(indexes))
-	for i, p := range indexes {
-		out[i] = cols[p]
+// aggregate is the first pass.
+func (w *hashWindow) aggregate(ctx context.Context) error {
+	rows := newCollector(w.groups.Fields(), nil, nil)
+	err := EachBatch(ctx, w.groups, func(b Batch) error {
+		err := rows.add(b, b.Sel)
+		w.totalBytes = rows.bytes()
+		return cmp.Or(err, w.charge())
+	})
+	if err = errors.Join(err, w.closeGroups()); err != nil {
+		return err
 	}
-	return out
+	cols := rows.columns()
+	w.totals = cols[:len(cols)-len(w.keys)]
+	err = w.indexKeys(ctx, cols[len(w.totals):], rows.rows)
+	w.totalBytes += w.index.Bytes()
+	return cmp.Or(err, w.charge())
+}
+
+// indexKeys fills w.index. The keys are distinct, so their numbers are those of their rows.
+func (w *hashWindow) indexKeys(ctx context.Context, keys []arrow.Array, rows int) error {
+	if !slices.ContainsFunc(keys, func(key arrow.Array) bool { return key.NullN() > 0 }) {
+		_, err := w.index.Index(ctx, w.env.workersFor(optimization.ParallelWindow), keys, rows)
+		return err
+	}
+	for part := range slices.Chunk(rowNumbers(rows), batchRows(w.env.Expr)) {
+		if err := checkpoint(ctx); err != nil {
+			return err
+		}
+		w.index.Group(gatherAll(nil, keys, part), len(part), nil)
+	}
+	for len(keys) == 1 && !keys[0].IsNull(int(w.null)) {
+		w.null++
+	}
+	return nil
+}
+
+// logPass returns the rows of a hashWindow. The first pass appends them to the log, and the second removes them.
+type logPass struct {
+	w    *hashWindow
+	rows *cursor // nil in the first pass
+	next int64
+}
+
+func (p *logPass) Fields() []*tipb.FieldType { return p.w.log.types }
+func (p *logPass) Lasting() bool             { return true }
+func (p *logPass) Close() error              { return nil }
+
+func (p *logPass) Next(ctx context.Context) (Batch, error) {
+	log := &p.w.log
+	if p.rows == nil {
+		b, lasting, err := p.w.input.next(ctx)
+		if err != nil {
+			return Batch{}, err
+		}
+		if b.Cols = slices.Clone(b.Cols); !lasting {
+			b = column.Compact(b)
+		}
+		log.append(b)
+		return b, p.w.charge()
+	}
+	if err := checkpoint(ctx); err != nil || p.next == log.end {
+		return Batch{}, cmp.Or(err, io.EOF)
+	}
+	b, _, err := p.rows.at(p.next)
+	p.next += int64(b.Rows)
+	p.rows.forget(p.next)
+	return b, cmp.Or(err, log.forget(p.next), p.w.charge())
+}
+
+// totalsLookup replaces the computed keys in the batches of the log by the totals of each row's partition.
+type totalsLookup struct {
+	Operator
+	w          *hashWindow
+	index      *agg.Grouper
+	partitions []int32
+}
+
+func (l *totalsLookup) Fields() []*tipb.FieldType { return l.w.fields }
+func (l *totalsLookup) Lasting() bool             { return true }
+
+func (l *totalsLookup) Next(ctx context.Context) (Batch, error) {
+	b, err := l.Operator.Next(ctx)
+	if err != nil {
+		return Batch{}, err
+	}
+	w, keys := l.w, elementsAt(b.Cols, l.w.keys)
+	if len(keys) > 1 {
+		l.partitions = l.index.FindWithNulls(keys, b.Rows, l.partitions)
+	} else if l.partitions = l.index.Find(keys, b.Rows, l.partitions); keys[0].NullN() > 0 {
+		for i, at := range l.partitions {
+			if at < 0 {
+				l.partitions[i] = w.null
+			}
+		}
+	}
+	b.Cols = gatherAll(slices.Clip(b.Cols[:len(w.fields)-len(w.totals)]), w.totals, l.partitions)
+	return b, nil
 }
 
 var _ Operator = (*hashWindow)(nil)

@@ -28,6 +28,7 @@ type parallelWindow struct {
 	local   *window // of the current chunk; nil while there is a pipeline
 	out     parallelOutput
 	started bool
+	drained bool // the consumer is likely to read all rows
 	// localRows is the least size of a local chunk. It doubles with each, so there are few pipelines.
 	localRows int
 	peak      int64 // memory of one chunk
@@ -58,10 +59,17 @@ func newParallelWindow(w *window, d *tipb.Window, env *Env) *parallelWindow {
 }
 
 func (t *parallelWindow) Fields() []*tipb.FieldType { return t.fields }
-func (t *parallelWindow) AcceptMorsels()            { t.out.accepted = true }
 func (t *parallelWindow) Lasting() bool             { return t.out.team != nil }
 func (t *parallelWindow) Close() error {
 	return errors.Join(t.out.close(), t.closeLocal(), t.chunk.in.Close())
+}
+
+// AcceptMorsels is called by the function of that name.
+func (t *parallelWindow) AcceptMorsels() {
+	t.out.accepted = true
+	for ; t != nil; t, _ = undecorated(t.chunk.in).(*parallelWindow) {
+		t.drained = true
+	}
 }
 
 func (t *parallelWindow) memoryMax() int64 {
@@ -82,7 +90,7 @@ func (t *parallelWindow) Next(ctx context.Context) (b Batch, err error) {
 	if !t.started {
 		t.started = true
 		t.chunk.rest, t.chunk.err = t.chunk.in.Next(ctx)
-		t.chunk.ended = t.chunk.err == nil && isRunningWorkers(t.chunk.in) // the input is large, so the first chunk is empty
+		t.chunk.ended = t.chunk.err == nil && t.drained && isRunningWorkers(t.chunk.in) // a large input needs no local chunk
 	}
 	for {
 		if b, err = t.out.next(ctx); !errors.Is(err, io.EOF) {

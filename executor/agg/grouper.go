@@ -368,12 +368,17 @@ func (g *Grouper) Find(cols []arrow.Array, rows int, out []int32) []int32 {
 	})
 }
 
-func (g *Grouper) find(cols []arrow.Array, rows int, out []int32) []int32 {
+// FindWithNulls is Find for keys of several columns, in which NULL equals NULL.
+func (g *Grouper) FindWithNulls(cols []arrow.Array, rows int, out []int32) []int32 {
 	keys, ok := g.encode(cols, rows)
 	if !ok { // some string is longer than every key of the table
 		keys = g.truncated(cols, rows)
 	}
-	out = g.keyed().find(&keys, out[:0])
+	return g.keyed().find(&keys, out[:0])
+}
+
+func (g *Grouper) find(cols []arrow.Array, rows int, out []int32) []int32 {
+	out = g.FindWithNulls(cols, rows, out)
 	for _, a := range cols {
 		valid := column.NullBits(a)
 		if valid == nil {
