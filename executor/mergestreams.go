@@ -4,11 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/executor/expr"
 )
 
 // streamMerge merges sorted inputs, such as the results of the tasks of a stage.
@@ -17,7 +15,6 @@ import (
 type streamMerge struct {
 	merger
 	fields   []*tipb.FieldType
-	computed []expr.Expr // the sort keys that are not columns of the inputs
 	ctx      context.Context
 	rows     int // of an output batch
 	left     uint64
@@ -29,26 +26,14 @@ type streamMerge struct {
 // NewMerge returns the first limit rows of inputs, each of which is sorted by items. It reads no further than these rows need, and
 // does not close the inputs.
 func NewMerge(items []*tipb.ByItem, limit uint64, fields []*tipb.FieldType, inputs []Operator, env *Env) (Operator, error) {
-	keys, err := itemExprs(items)
-	if err != nil {
-		return nil, err
-	}
-	compiled, err := compileAll(keys, fields, env)
-	if err != nil {
-		return nil, err
-	}
 	m := &streamMerge{fields: fields, left: limit, rows: batchRows(env.Expr)}
-	m.types, m.places = fields, columnRefs(keys, len(fields))
-	if m.specs, err = newSortSpecs(items, typesOf(compiled)); err != nil {
+	r, err := newSortReader(items, NewValues(fields), env)
+	if err != nil {
 		return nil, err
 	}
-	for i, at := range m.places {
-		if at < 0 {
-			m.places[i], m.computed = len(fields)+len(m.computed), append(m.computed, compiled[i])
-		}
-	}
+	m.types, m.places, m.specs = fields, r.places, r.specs
 	for _, in := range inputs {
-		m.addSource(mergeInput{in, m})
+		m.addSource(mergeInput{in, r, m})
 	}
 	return m, nil
 }
@@ -121,26 +106,26 @@ func (m *streamMerge) nextWhole() (Batch, error) {
 	return Batch{Cols: m.spent.batch.Cols[:len(m.fields)], Rows: m.spent.batch.Rows}, nil
 }
 
-// mergeInput is a sortedSource that appends the computed keys to the columns of an operator.
+// mergeInput is a sortedSource over an operator. All inputs share one reader, which appends the computed keys.
 type mergeInput struct {
-	in Operator
-	m  *streamMerge
+	in     Operator
+	reader *sortReader
+	m      *streamMerge
 }
 
 func (s mergeInput) Close() error { return nil }
 
 func (s mergeInput) Next() (Batch, error) {
-	b, err := s.in.Next(s.m.ctx)
-	if err != nil {
-		return Batch{}, err
-	}
+	s.reader.Operator = s.in
+	b, err := s.reader.Next(s.m.ctx)
 	if b.Sel != nil {
-		b = column.Compact(b)
+		return column.Compact(b), err
 	}
-	keys := Batch{Cols: make([]arrow.Array, len(s.m.computed)), Rows: b.Rows}
-	if err := evalAll(s.m.computed, b, keys.Cols); err != nil {
-		return Batch{}, err
-	}
-	b.Cols = slices.Concat(b.Cols, column.Compact(keys).Cols)
-	return b, nil
+	return ownColumns(b, min(len(s.m.fields), len(b.Cols))), err
+}
+
+// ownColumns returns a dense batch with copies of its columns from the given one on.
+func ownColumns(b Batch, from int) Batch {
+	b.Cols = slices.Concat(b.Cols[:from], column.Compact(Batch{Cols: b.Cols[from:], Rows: b.Rows}).Cols)
+	return b
 }

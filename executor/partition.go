@@ -7,7 +7,6 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
 )
 
@@ -15,31 +14,25 @@ import (
 // kept than the last partition's key.
 type partitionLimit struct {
 	Operator
-	x      *expr.Context
 	exprs  []expr.Expr
-	types  []*tipb.FieldType
 	limit  uint64
-	cols   []arrow.Array
+	cols   []arrow.Array // the keys of the selected rows
 	dense  *compactor
-	last   []arrow.Array // the key at hand, one row; nil: none
-	passed uint64        // rows of that partition
-	groups []uint32
+	edges  edges
+	passed uint64 // rows of the last partition
 	sel    []int32
 }
 
 func newPartitionLimit(items []*tipb.ByItem, limit uint64, in Operator, env *Env) (Operator, error) {
-	keys, err := itemExprs(items)
+	r, err := newSortReader(items, in, env)
 	if err != nil {
 		return nil, err
 	}
-	p := &partitionLimit{Operator: in, x: env.Expr, limit: limit, cols: make([]arrow.Array, len(items))}
-	if p.exprs, err = compileAll(keys, in.Fields(), env); err != nil {
-		return nil, err
+	p := &partitionLimit{Operator: in, exprs: r.exprs, limit: limit, cols: r.keys, dense: newCompactor(typesOf(r.exprs))}
+	for i, spec := range r.specs {
+		p.edges.partition = append(p.edges.partition, windowKey{spec, i})
 	}
-	p.types = typesOf(p.exprs)
-	p.dense = newCompactor(p.types)
-	_, err = agg.NewGrouper(p.types) // refuses what it cannot compare
-	return p, err
+	return p, nil
 }
 
 func (p *partitionLimit) Next(ctx context.Context) (Batch, error) {
@@ -58,33 +51,23 @@ func (p *partitionLimit) Next(ctx context.Context) (Batch, error) {
 	}
 }
 
-// choose fills sel. The keys are numbered in the order of rows, after that of the partition at hand: a new number is a new
-// partition.
+// choose fills sel.
 func (p *partitionLimit) choose(b Batch) error {
 	if err := evalAll(p.exprs, b, p.cols); err != nil {
 		return err
 	}
 	p.dense.compact(p.cols, b.Sel)
-	g, err := agg.NewGrouperFor(p.types, p.x)
-	if err != nil {
-		return err
-	}
-	at := ^uint32(0)
-	if p.last != nil {
-		at = g.Group(p.last, 1, p.groups)[0]
-	}
-	p.groups = g.Group(p.cols, b.Len(), p.groups)
-	p.sel = p.sel[:0]
-	for i, group := range p.groups {
-		if group != at {
-			at, p.passed = group, 0
+	p.edges.add(Batch{Cols: p.cols, Rows: b.Len()}, 0)
+	p.sel, p.edges.parts = p.sel[:0], p.edges.parts[:0]
+	for i, changed := range p.edges.changed {
+		if changed != 0 {
+			p.passed = 0
 		}
 		if p.passed < p.limit {
 			p.sel = append(p.sel, int32(b.Row(i)))
 			p.passed++
 		}
 	}
-	p.last = gatherAll(nil, p.cols, []int32{int32(b.Len() - 1)})
 	return nil
 }
 

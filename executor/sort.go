@@ -59,6 +59,7 @@ func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
 		return nil, err
 	}
 	s := &sorted{in: in, items: items, reader: r, specs: r.specs, rows: newCollector(r.types, nil, nil), limit: math.MaxInt}
+	s.rows.places = r.places // the reader computes the keys
 	return s, s.reset(env)
 }
 
@@ -74,16 +75,6 @@ func (s *sorted) reset(env *Env) error {
 	}
 	r.usage = 0
 	return nil
-}
-
-func itemExprs(items []*tipb.ByItem) ([]*tipb.Expr, error) {
-	exprs := make([]*tipb.Expr, len(items))
-	for i, item := range items {
-		if exprs[i] = item.Expr; item.Expr == nil {
-			return nil, &UnsupportedError{What: "ORDER BY without an expression"}
-		}
-	}
-	return exprs, nil
 }
 
 func (s *sorted) Fields() []*tipb.FieldType { return s.in.Fields() }
@@ -139,15 +130,6 @@ func (s *sorted) flush(reserve bool) {
 	}
 }
 
-// keyColumns returns the sort keys of the copied rows.
-func (s *sorted) keyColumns() []arrow.Array {
-	keys := make([]arrow.Array, len(s.specs))
-	for i, at := range s.reader.places {
-		keys[i] = s.rows.out[at].Array()
-	}
-	return keys
-}
-
 // collected returns the number of rows in memory.
 func (s *sorted) collected() int { return s.large.rows + s.rows.rows }
 
@@ -181,7 +163,7 @@ func (s *sorted) sort(ctx context.Context) error {
 		return err
 	}
 	s.order = rowNumbers(s.rows.rows)
-	err := sortRows(ctx, s.x, s.order, s.specs, s.keyColumns())
+	err := sortRows(ctx, s.x, s.order, s.specs, s.rows.values())
 	s.order = s.order[:min(s.limit, len(s.order))]
 	return err
 }

@@ -32,10 +32,12 @@ type sortReader struct {
 	lasting    bool
 }
 
-func newSortReader(items []*tipb.ByItem, in Operator, env *Env) (*sortReader, error) {
-	exprs, err := itemExprs(items)
-	if err != nil {
-		return nil, err
+func newSortReader(items []*tipb.ByItem, in Operator, env *Env) (_ *sortReader, err error) {
+	exprs := make([]*tipb.Expr, len(items))
+	for i, item := range items {
+		if exprs[i] = item.Expr; item.Expr == nil {
+			return nil, &UnsupportedError{What: "ORDER BY without an expression"}
+		}
 	}
 	r := &sortReader{Operator: in, types: slices.Clip(in.Fields()), keys: make([]arrow.Array, len(items))}
 	if r.exprs, err = compileAll(exprs, r.types, env); err != nil {

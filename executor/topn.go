@@ -146,7 +146,7 @@ func (t *topN) prune(ctx context.Context) error {
 	t.rows.keep(t.order)
 	t.order = nil
 	if len(t.specs) > 0 {
-		t.threshold.setLast(t.specs, gatherAll(nil, t.keyColumns(), []int32{int32(t.limit - 1)}))
+		t.threshold.setLast(t.specs, gatherAll(nil, t.rows.values(), []int32{int32(t.limit - 1)}))
 	}
 	return t.account.set(t.rows.bytes())
 }

@@ -176,11 +176,7 @@ type lastingWindow struct{ *window }
 
 func (w lastingWindow) Next(ctx context.Context) (Batch, error) {
 	b, err := w.window.Next(ctx)
-	if err == nil {
-		results := b.Cols[w.eval.inputs:]
-		copy(results, column.Compact(Batch{Cols: results, Rows: b.Rows}).Cols)
-	}
-	return b, err
+	return ownColumns(b, min(w.eval.inputs, len(b.Cols))), err
 }
 
 // windowChunk returns sorted input up to a partition boundary, and then io.EOF while ended is set.
