@@ -88,6 +88,9 @@ func newHashWindow(d *tipb.Window, in Operator, env *Env) (*hashWindow, error) {
 		return newSortReader(d.PartitionBy, in, worker.Env)
 	})
 	whole := &Env{Expr: env.Expr, Memory: env.Memory, Spill: env.Spill, Parallel: env.Parallel, Sequential: env.Sequential}
+	if env.Parallel.Width() <= 2 { // the input keeps the other core busy, so partitioning the rows would only cost time
+		whole.Sequential = true
+	}
 	w.groups, err = newAggregation(&tipb.Executor{Aggregation: groups}, []Operator{&logPass{w: w}}, whole)
 	return w, err
 }
