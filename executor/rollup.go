@@ -64,6 +64,9 @@ func sameForms(a, b []*tipb.FieldType) bool {
 	return true
 }
 
+// AcceptMorsels overrides that of expand: each step must see all rows of its level.
+func (*rollup) AcceptMorsels() {}
+
 func (r *rollup) Next(ctx context.Context) (Batch, error) {
 	for {
 		b, err := r.source().Next(ctx)

@@ -29,6 +29,7 @@ func TestRollupMatchesExpand(t *testing.T) {
 		col(4, bigint), call(tipb.ScalarFuncSig_CastIntAsDecimal, col(4, bigint)),
 		col(0, bigint), call(tipb.ScalarFuncSig_IntDivideInt, col(4, bigint), intConst(300)), col(1, folded))}}
 	first.Projection.Exprs[1].FieldType = total
+	first.Projection.Child = sortOf(leaf(0), by(false, col(4, bigint))) // which offers its rows as morsels
 	levels := &tipb.Expand2{}
 	var steps []*tipb.Aggregation
 	for kept := 3; kept >= 0; kept-- {
@@ -73,6 +74,9 @@ func TestRollupMatchesExpand(t *testing.T) {
 		got := rows(env, func(in Operator) (Operator, error) { return NewRollup(levels, steps, in, env) })
 		require.Equal(t, want, got)
 	}
+	several = lowerThresholds(several)
+	got := rows(several, func(in Operator) (Operator, error) { return NewRollup(levels, steps, in, several) })
+	require.True(t, slices.Equal(sortedText(want, true), sortedText(got, true)), "above a parallel pipeline")
 	require.NotZero(t, fs.Written(), "nothing was spilled")
 	require.Zero(t, fs.Len(), "spill files were not removed")
 }
