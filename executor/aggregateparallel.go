@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/invariants"
 )
 
 // parallelAggregation continues an aggregation of a large input with several workers (optimization.ParallelAggregation).
@@ -25,7 +26,8 @@ import (
 //	or
 //	workers -> rows -> radixAggregation by key -> groups
 //
-// The second form keeps the order of each group's rows, and suits all functions. See groupPlan.divide for the first.
+// The second form suits all functions. It keeps the order of each group's rows if its morsels are single batches of one pipeline,
+// so a plan that depends on that order accepts no Morsels. See groupPlan.divide for the first form.
 //
 // The statement's goroutine owns the struct. Each worker has a groupSink, which shares only the radix aggregations and unreduced.
 type parallelAggregation struct {
@@ -178,6 +180,9 @@ func (p *parallelAggregation) consume(ctx context.Context) error {
 			return p.finish(ctx)
 		}
 		if m := AsMorsels(err); m != nil {
+			if invariants.Enabled && !p.of.plan.isDivisible() {
+				invariants.Failf("an aggregation that depends on the order of rows has received a pipeline")
+			}
 			err = p.run(ctx, m, p.inputStage)
 		} else if err == nil {
 			err = p.addOwn(ctx, b)
@@ -206,7 +211,8 @@ func (p *parallelAggregation) addOwn(ctx context.Context, b Batch) error {
 
 // run runs a pipeline into a sink, which is its last stage.
 func (p *parallelAggregation) run(ctx context.Context, m *Morsels, sink Stage) error {
-	team := newWorkerTeam(ctx, m.Then(sink), p.of.plan.env)
+	m.Then(sink)
+	team := newWorkerTeam(ctx, m, p.of.plan.env)
 	for {
 		_, err := team.next(ctx)
 		if errors.Is(err, errInterrupted) {

@@ -38,12 +38,17 @@ func TestParallelAggregationMatchesSerial(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 7))
 		choose := func(from ...int) int { return from[rng.IntN(len(from))] }
 		in, other := randomTable(seed, choose(50, 700, 2500), choose(3, 60, 100_000)), randomTable(seed+1, 40, 60)
+		chosen := elementsAt(funcs, rng.Perm(len(funcs))[:choose(1, 1, 2, 4)])
+		anySpelling := !slices.ContainsFunc(chosen, func(f *tipb.Expr) bool { return slices.Contains(ordered, f) })
 		input := leaf(0)
 		if rng.IntN(2) == 0 {
 			input = joinOf(FullOuterJoin, exprs(number), exprs(number))
 			input = selectionOf(input, call(tipb.ScalarFuncSig_GTInt, position, intConst(5)))
+			if !anySpelling { // the order of a join's rows depends on its memory and on the size of batches
+				input = sortOf(input, by(false, position), by(false, col(len(spillFields)+4, bigint)))
+			}
 		}
-		root := aggOf(input, keys[rng.IntN(len(keys))], elementsAt(funcs, rng.Perm(len(funcs))[:choose(1, 1, 2, 4)])...)
+		root := aggOf(input, keys[rng.IntN(len(keys))], chosen...)
 		want, err := rowsUnder(t, testEnv(), root, in, other)
 		require.NoError(t, err)
 
@@ -54,7 +59,6 @@ func TestParallelAggregationMatchesSerial(t *testing.T) {
 		before := optimization.ParallelAggregation.Applications()
 		got, err := rowsUnder(t, env, root, in, other)
 		require.NoError(t, err, "seed %d", seed)
-		anySpelling := !slices.ContainsFunc(root.Aggregation.AggFunc, func(f *tipb.Expr) bool { return slices.Contains(ordered, f) })
 		require.True(t, slices.Equal(sortedText(want, anySpelling), sortedText(got, anySpelling)), "seed %d", seed)
 		require.Zero(t, fs.Len(), "seed %d", seed)
 		if optimization.ParallelAggregation.Applications() > before {

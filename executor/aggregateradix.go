@@ -29,8 +29,9 @@ import (
 //
 // Workers call add. The statement's goroutine calls the other methods, while no worker adds.
 type radixAggregation struct {
-	plan *groupPlan
-	keys []int // the columns that are hashed
+	plan  *groupPlan
+	keys  []int // the columns that are hashed
+	model *Env  // of the partitions' environments
 	account
 
 	mu       sync.Mutex
@@ -68,7 +69,7 @@ const (
 )
 
 func newRadixAggregation(plan *groupPlan, keys []int) *radixAggregation {
-	r := &radixAggregation{plan: plan, keys: keys, account: newAccount(plan.env)}
+	r := &radixAggregation{plan: plan, keys: keys, model: plan.env.forWorker(), account: newAccount(plan.env)}
 	r.limit = expr.Threshold[int64](plan.env.Expr, radixBufferBytes, 4*radixChunkBytes)
 	r.readers.New = func() any { return newRadixReader(plan.types) }
 	return r
@@ -162,7 +163,7 @@ func (p *groupPartition) bytes() int64 {
 // open makes the partition's aggregation, unless it has one.
 func (r *radixAggregation) open(p *groupPartition) (err error) {
 	if p.groups == nil {
-		env := r.plan.env.forWorker()
+		env := r.model.forWorker()
 		env.Spill = r.dir
 		p.groups, err = newPushedAggregation(r.plan.in(env))
 	}

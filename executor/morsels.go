@@ -50,10 +50,7 @@ type Stage func(w *Worker, in Operator) (Operator, error)
 func (*Morsels) Error() string { return "executor: a parallel pipeline was not run" }
 
 // Then appends a stage.
-func (m *Morsels) Then(s Stage) *Morsels {
-	m.stages = append(m.stages, s)
-	return m
-}
+func (m *Morsels) Then(s Stage) { m.stages = append(m.stages, s) }
 
 // AsMorsels returns the pipeline that Next has returned as err, or nil.
 func AsMorsels(err error) *Morsels {

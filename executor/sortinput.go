@@ -173,6 +173,7 @@ func (o *orderedInput) next(ctx context.Context) (b Batch, lasting bool, err err
 			return b, hasStableBatches(o.local), err
 		}
 		m.kept = true
-		_ = o.team.start(ctx, m.Then(o.stage), o.env, o.id) // nil: nothing has accepted it
+		m.Then(o.stage)
+		_ = o.team.start(ctx, m, o.env, o.id) // nil: nothing has accepted it
 	}
 }

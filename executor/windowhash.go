@@ -134,7 +134,8 @@ func (w *hashWindow) start(ctx context.Context) error {
 	if !w.env.runsPipelines(optimization.ParallelWindow) || w.log.end < int64(parallelThreshold(w.env.Expr)) {
 		return nil
 	}
-	m := w.source.morsels(scan).Then(func(_ *Worker, in Operator) (Operator, error) {
+	m := w.source.morsels(scan)
+	m.Then(func(_ *Worker, in Operator) (Operator, error) {
 		return &totalsLookup{Operator: in, w: w, index: w.index.Finder()}, nil
 	})
 	return w.out.start(ctx, m, w.env, optimization.ParallelWindow)

@@ -26,6 +26,7 @@ import (
 type workerTeam struct {
 	morsels *Morsels
 	env     *Env
+	model   *Env // of the workers' environments; the statement's goroutine may change env meanwhile
 	ctx     context.Context
 	cancel  context.CancelFunc
 	job     *scheduler.Job
@@ -91,7 +92,7 @@ var (
 
 // newWorkerTeam starts no work before next. The caller closes the team.
 func newWorkerTeam(ctx context.Context, m *Morsels, env *Env) *workerTeam {
-	t := &workerTeam{morsels: m, env: env, changed: make(chan struct{}, 1), meter: newTeamMeter(env.Stats)}
+	t := &workerTeam{morsels: m, env: env, model: env.forWorker(), changed: make(chan struct{}, 1), meter: newTeamMeter(env.Stats)}
 	q := env.workersWithin(workerBytes)
 	if m.width > 0 {
 		q = q.AtMost(m.width)
@@ -234,7 +235,7 @@ func (t *workerTeam) begin() *morselTask {
 	if last := len(t.idle) - 1; task.worker == nil && last >= 0 {
 		task.worker, t.idle = t.idle[last], t.idle[:last]
 	} else if task.worker == nil {
-		task.worker = &Worker{Env: t.env.forWorker(), team: t, source: morselReader{fields: t.morsels.fields}}
+		task.worker = &Worker{Env: t.model.forWorker(), team: t, source: morselReader{fields: t.morsels.fields}}
 		if t.env.Stats != nil {
 			task.worker.meter.now = t.env.Stats.now
 		}
