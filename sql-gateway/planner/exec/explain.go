@@ -127,10 +127,16 @@ func (s *RunStats) summary(p physical.Node) executor.Summary {
 		inner := s.root.Get(e)
 		sum.Add(executor.Summary{MemoryMax: inner.MemoryMax, Spilled: inner.Spilled, CPU: inner.CPU, Elapsed: inner.Elapsed})
 	}
-	if r, ok := p.(*physical.Reader); ok && s.readers[r] != nil {
-		sum.Spilled += s.readers[r].Spilled.Load()
+	if r := s.readerOf(p); r != nil {
+		sum.Spilled += r.Spilled.Load()
 	}
 	return sum
+}
+
+// readerOf returns the statistics of p if it is a reader that has been opened, or else nil.
+func (s *RunStats) readerOf(p physical.Node) *ReaderStats {
+	r, _ := p.(*physical.Reader)
+	return s.readers[r]
 }
 
 // ran reports whether a plan's first operator has been opened.
@@ -371,7 +377,7 @@ func (x *explainer) add(row []string, cost float64) {
 }
 
 func (x *explainer) measured(p physical.Node, where *site) *executor.Summary {
-	if x.stats == nil {
+	if x.stats == nil || where == nil && !x.stats.ran(p) && x.stats.readerOf(p) == nil {
 		return nil
 	}
 	if where == nil {
@@ -408,8 +414,7 @@ func (x *explainer) execution(p physical.Node, where *site) string {
 		return info + x.stats.readers[where.reader].perStoreText(where.at)
 	}
 	info := fmt.Sprintf("time:%s, loops:%d", FormatTime(sum.Time), sum.Batches)
-	if r, ok := p.(*physical.Reader); ok && x.stats.readers[r] != nil {
-		rs := x.stats.readers[r]
+	if rs := x.stats.readerOf(p); rs != nil {
 		info += fmt.Sprintf(", cop_task: {num: %d", rs.Tasks)
 		if rs.Detail != "" {
 			info += ", " + rs.Detail
