@@ -51,9 +51,11 @@ func estimateSpan(pids []int, cores int, run func()) (report.Estimate, error) {
 	var ended atomic.Bool
 	ready, done := make(chan struct{}), make(chan error, 1)
 	go func() {
-		runtime.LockOSThread() // never unlocked, so the thread and its priority end with the goroutine
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread() // the end of the thread would kill the servers that it has started
 		// Real-time priority keeps the samples regular on busy cores. It needs privileges, and is not essential.
 		_ = unix.SchedSetAttr(0, &unix.SchedAttr{Policy: unix.SCHED_FIFO, Priority: 1, Flags: unix.SCHED_FLAG_RESET_ON_FORK}, 0)
+		defer func() { _ = unix.SchedSetAttr(0, &unix.SchedAttr{Policy: unix.SCHED_NORMAL}, 0) }()
 		close(ready)
 		var err error
 		for last := false; !last && err == nil; {
