@@ -96,12 +96,16 @@ func (c *compiler) call(e *tipb.Expr, depth int) (node, error) {
 	if !resultFits(fn.result(), e.FieldType) {
 		return nil, fmt.Errorf("expr: %s cannot give type %d", e.Sig, e.FieldType.Tp)
 	}
-	site := &callSite{compiler: c, fn: fn, expr: e, args: make([]node, len(e.Children))}
+	children := e.Children
+	if isIntegerList(e) && c.ctx.Enabled(optimization.InListHashing) {
+		c.nodes, children = c.nodes+len(children)-1, children[:1]
+	}
+	site := &callSite{compiler: c, fn: fn, expr: e, args: make([]node, len(children))}
 	sole := noColumn
 	if fn.volatile {
 		sole = manyColumns
 	}
-	for k, child := range e.Children {
+	for k, child := range children {
 		arg, err := c.compile(child, depth+1)
 		if err != nil {
 			return nil, err

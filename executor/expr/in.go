@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow/decimal256"
@@ -59,7 +60,33 @@ func buildIn(s *callSite) (node, error) {
 	return n, nil
 }
 
+// isIntegerList reports whether e is an IN with many integer literals. These get no nodes, and are decoded straight into the set:
+// a runtime filter has thousands, and every worker of a scan compiles it.
+func isIntegerList(e *tipb.Expr) bool {
+	isOther := func(c *tipb.Expr) bool {
+		ft := c.GetFieldType()
+		return ft == nil || c.Tp != tipb.ExprType_Int64 && c.Tp != tipb.ExprType_Uint64 || len(c.Val) < 8 ||
+			evalType(ft) != etInt || isEnum(ft)
+	}
+	return e.Sig == tipb.ScalarFuncSig_InInt && len(e.Children) > fewMembers && !slices.ContainsFunc(e.Children[1:], isOther)
+}
+
+// memberLiterals is memberInts for the list of an expression that isIntegerList.
+func memberLiterals(x *tipb.FieldType, list []*tipb.Expr) members {
+	return memberInts(x, len(list), func(i int) (int64, column.Kind) {
+		if list[i].Tp == tipb.ExprType_Int64 {
+			return decodeInt(list[i].Val), column.KindOf(list[i].FieldType)
+		}
+		return int64(binary.BigEndian.Uint64(list[i].Val)), column.KindOf(list[i].FieldType)
+	})
+}
+
 func (n *inNode) bind(f *frame) error {
+	if list := f.expr.Children[len(f.nums):]; len(list) > 0 {
+		optimization.InListHashing.Applied()
+		n.member = memberLiterals(f.args[0], list)
+		return nil
+	}
 	var consts []*constNode
 	for k, a := range f.nums[1:] {
 		c, ok := a.(*constNode)
@@ -153,7 +180,7 @@ func (n *inNode) selector() selectFn {
 func bindMember(f *frame, x *tipb.FieldType, consts []*constNode) (members, error) {
 	switch evalType(x) {
 	case etInt, etTime, etDuration:
-		return memberInts(x, consts), nil
+		return memberInts(x, len(consts), func(i int) (int64, column.Kind) { return consts[i].out.i64[0], consts[i].out.kind }), nil
 	case etReal:
 		return memberReals(consts), nil
 	case etDecimal:
@@ -168,12 +195,12 @@ func bindMember(f *frame, x *tipb.FieldType, consts []*constNode) (members, erro
 // fewMembers is the length up to which a list is faster to walk than to hash.
 const fewMembers = 8
 
-func memberInts(x *tipb.FieldType, consts []*constNode) members {
-	words := make([]int64, 0, len(consts))
+func memberInts(x *tipb.FieldType, count int, constant func(i int) (int64, column.Kind)) members {
+	words := make([]int64, 0, count)
 	unsigned := column.KindOf(x) == column.Uint64
-	for _, c := range consts {
-		w := c.out.i64[0]
-		if w < 0 && unsigned != (c.out.kind == column.Uint64) {
+	for i := range count {
+		w, kind := constant(i)
+		if w < 0 && unsigned != (kind == column.Uint64) {
 			continue // no value of x's sign has this number
 		}
 		words = append(words, w)
