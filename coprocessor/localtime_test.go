@@ -42,8 +42,8 @@ func TestTimestampColumnConvertsLikeSingleValues(t *testing.T) {
 
 			zone := columnar.Zone{Bounded: true, Min: columnar.Bound{Uint64: uint64(least)}, Max: columnar.Bound{Uint64: uint64(most)}}
 			low, high := column.NewBuilder(ft, 0), column.NewBuilder(ft, 0)
-			zoneInput{side: zoneMin, loc: loc}.append(zone, low)
-			zoneInput{side: zoneMax, loc: loc}.append(zone, high)
+			(&zoneInput{side: zoneMin, loc: loc}).append(&zone, low)
+			(&zoneInput{side: zoneMax, loc: loc}).append(&zone, high)
 			for _, v := range want {
 				require.LessOrEqual(t, low.U64[0], v)
 				require.GreaterOrEqual(t, high.U64[0], v)

@@ -55,8 +55,8 @@ func (b *blockBatch) openMinMax(block *columnar.Block) (out executor.Batch, ok b
 			return out, false
 		}
 		bounds := column.NewBuilder(ft, 2)
-		zoneInput{side: zoneMin}.append(zone, bounds)
-		zoneInput{side: zoneMax}.append(zone, bounds)
+		(&zoneInput{side: zoneMin}).append(&zone, bounds)
+		(&zoneInput{side: zoneMax}).append(&zone, bounds)
 		b.cols[col] = bounds.Detach()
 	}
 	b.usage.Record(optimization.ZoneMapMinMax)

@@ -129,13 +129,20 @@ func (z *zoneFilter) bounds(blocks []*columnar.Block, unknown []bool) (out zoneB
 	for i, ft := range z.types {
 		builders[i] = column.NewBuilder(ft, len(blocks))
 	}
+	zones := make([]*columnar.Zone, len(z.inputs)) // the inputs of one column share theirs
+	for k, in := range z.inputs {
+		if zones[k] = new(columnar.Zone); k > 0 && z.inputs[k-1].col == in.col {
+			zones[k] = zones[k-1]
+		}
+	}
+	out.blocks = make([]int, 0, len(blocks))
 	for i, b := range blocks {
-		if unknown[i] = !z.isBounded(b); unknown[i] {
+		if unknown[i] = !z.readZones(b, zones); unknown[i] {
 			continue
 		}
 		out.blocks = append(out.blocks, i)
-		for k, in := range z.inputs {
-			in.append(b.Zone(in.col), builders[k])
+		for k := range z.inputs {
+			z.inputs[k].append(zones[k], builders[k])
 		}
 	}
 	out.batch = executor.Batch{Rows: len(out.blocks), Cols: make([]arrow.Array, len(builders))}
@@ -145,9 +152,13 @@ func (z *zoneFilter) bounds(blocks []*columnar.Block, unknown []bool) (out zoneB
 	return out
 }
 
-func (z *zoneFilter) isBounded(b *columnar.Block) bool {
-	for _, in := range z.inputs {
-		if !in.isKnown(b.Zone(in.col)) {
+// readZones reads the zone of each input, and reports whether all of their bounds are known.
+func (z *zoneFilter) readZones(b *columnar.Block, zones []*columnar.Zone) bool {
+	for k := range z.inputs {
+		if k == 0 || zones[k] != zones[k-1] {
+			*zones[k] = b.Zone(z.inputs[k].col)
+		}
+		if !z.inputs[k].isKnown(zones[k]) {
 			return false
 		}
 	}
@@ -158,7 +169,7 @@ func (z *zoneFilter) isBounded(b *columnar.Block) bool {
 //
 // Zones order strings by their bytes. Where trailing spaces do not count, "a\t" is below "a " as bytes, and above it as
 // strings: then a lower bound must not have a byte below the space, and an upper bound must not end with a space.
-func (in zoneInput) isKnown(zone columnar.Zone) bool {
+func (in *zoneInput) isKnown(zone *columnar.Zone) bool {
 	switch {
 	case in.test != nil || in.side == zoneNulls || zone.Nulls == zone.Rows:
 		return true
@@ -176,9 +187,12 @@ func (in zoneInput) isKnown(zone columnar.Zone) bool {
 const zoneShift = 3 * time.Hour
 
 // local brings a bound of TIMESTAMPs to the session's zone. Where clocks go back, what is later can be less: so the bound moves out.
-func (in zoneInput) local(bound uint64) uint64 {
+func (in *zoneInput) local(bound uint64) uint64 {
+	if in.loc == nil {
+		return bound
+	}
 	t, ok := value.Time(bound).GoTime(time.UTC)
-	if in.loc == nil || !ok { // zero dates are the same everywhere
+	if !ok { // zero dates are the same everywhere
 		return bound
 	}
 	shift := -zoneShift
@@ -189,13 +203,13 @@ func (in zoneInput) local(bound uint64) uint64 {
 }
 
 // append adds the bound of a zone to its column.
-func (in zoneInput) append(zone columnar.Zone, to *column.Builder) {
-	bound := zone.Min
+func (in *zoneInput) append(zone *columnar.Zone, to *column.Builder) {
+	bound := &zone.Min
 	if in.side == zoneMax {
-		bound = zone.Max
+		bound = &zone.Max
 	}
 	switch {
-	case in.test != nil && in.test(zone):
+	case in.test != nil && in.test(*zone):
 		to.AppendInt64(1)
 	case in.test != nil:
 		to.AppendInt64(0)
