@@ -18,6 +18,8 @@ const (
 	// the heap may exceed its previous size by only minGrowth. That bounds the peak, and the phase is short.
 	maxGrowth = 256 << 20
 	minGrowth = 64 << 20
+	// These two are for a pair of cores. More cores allocate faster, and get more while maxGrowth is within 1/8 of the limit.
+	growthDivisor = 8
 	// minGCPercent bounds the CPU cost of this policy for heaps with many pointers.
 	minGCPercent = 10
 	// limitStep sets the smallest change of the runtime's memory limit, 1/64 of the process limit. Each change stops the world.
@@ -89,7 +91,8 @@ func (p *gcPacer) afterGC(*gcSentinel) {
 		mapped += part.Value.Uint64()
 	}
 	live := max(p.heap[0].Value.Uint64(), 1<<20)
-	if percent := gcPercent(live, p.lastLive, mapped, p.minGoal); percent != p.percent && !p.fixedPercent {
+	scale := growthScale(runtime.GOMAXPROCS(0), p.limit)
+	if percent := gcPercent(live, p.lastLive, mapped, p.minGoal, scale); percent != p.percent && !p.fixedPercent {
 		debug.SetGCPercent(percent)
 		p.percent = percent
 	}
@@ -118,15 +121,26 @@ func nextCacheCut(cut, live, limit int64) int64 {
 	return min(max(cut+live-(limit-limit/garbageDivisor), 0), limit)
 }
 
+// growthScale returns the factor for minGrowth and maxGrowth.
+func growthScale(cores int, limit int64) uint64 {
+	return uint64(max(min(int64(cores/2), limit/growthDivisor/maxGrowth), 1))
+}
+
 // gcPercent returns GOGC for the given live heap, previous live heap, mapped heap memory and minimum heap goal, all in bytes. It
 // rounds the result, because each change of GOGC stops the world.
-func gcPercent(live, lastLive, mapped, minGoal uint64) int {
+//
+// The heap may use most of what is mapped already. Otherwise the runtime would return that memory after each large query, and the
+// next one would fault it in again. It gets less than all, so that the peak cannot creep upwards.
+func gcPercent(live, lastLive, mapped, minGoal, scale uint64) int {
+	growth := min(live, scale*maxGrowth)
 	if live < minGoal {
-		return int(max((minGoal-live)*10/live*10, 100))
+		growth = max(growth, minGoal-live)
+	} else if live > lastLive+minGrowth/4 {
+		growth = min(growth, max(mapped, live+scale*minGrowth)-live)
 	}
-	growth := min(live, maxGrowth)
-	if live > lastLive+minGrowth/4 {
-		growth = min(growth, max(mapped, live+minGrowth)-live)
+	growth = max(live+growth, mapped-mapped/8) - live
+	if growth > live {
+		return int(growth * 10 / live * 10)
 	}
 	return int(max(growth*20/live*5, minGCPercent))
 }

@@ -11,18 +11,29 @@ import (
 // A small heap may grow to the minimum goal; the growth of a large heap is bounded.
 func TestGCPercentBoundsHeapGrowth(t *testing.T) {
 	const least = 128 << 20
-	require.Equal(t, 1180, gcPercent(10<<20, 0, 0, least))
-	require.Equal(t, 100, gcPercent(200<<20, 200<<20, 0, least))
-	require.Equal(t, 25, gcPercent(1<<30, 1<<30, 1<<30, least))
-	require.Equal(t, minGCPercent, gcPercent(100<<30, 100<<30, 0, least))
+	require.Equal(t, 1180, gcPercent(10<<20, 0, 0, least, 1))
+	require.Equal(t, 100, gcPercent(200<<20, 200<<20, 0, least, 1))
+	require.Equal(t, 25, gcPercent(1<<30, 1<<30, 1<<30, least, 1))
+	require.Equal(t, minGCPercent, gcPercent(100<<30, 100<<30, 0, least, 1))
 }
 
 // While the live heap is growing, the heap requests memory from the system in small steps.
 func TestGCPercentWithGrowingLiveHeap(t *testing.T) {
 	const least, live, last = 128 << 20, 1 << 30, 900 << 20
-	require.Equal(t, minGCPercent, gcPercent(live, last, live, least))
-	require.Equal(t, 15, gcPercent(live, last, live+200<<20, least))
-	require.Equal(t, 25, gcPercent(live, last, 4<<30, least))
+	require.Equal(t, minGCPercent, gcPercent(live, last, live, least, 1))
+	require.Equal(t, 15, gcPercent(live, last, live+200<<20, least, 1))
+	require.Equal(t, 50, gcPercent(live, last, live, least, 8))
+}
+
+// The heap reuses most of the memory that it has, and grows further on a machine with many cores and enough memory.
+func TestGCPercentFollowsMachine(t *testing.T) {
+	const least, live = 128 << 20, 1 << 30
+	require.Equal(t, 250, gcPercent(live, live, 4<<30, least, 1))
+	require.Equal(t, 100, gcPercent(live, live, live, least, 8))
+	require.EqualValues(t, 1, growthScale(1, 64<<30))
+	require.EqualValues(t, 8, growthScale(16, 64<<30))
+	require.EqualValues(t, 2, growthScale(64, 4<<30))
+	require.EqualValues(t, 1, growthScale(64, 512<<20))
 }
 
 // Caches give up memory until a quarter of the limit is free, and get it back when more is.
