@@ -9,7 +9,6 @@ import (
 	"math/bits"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -42,9 +41,7 @@ type radixAggregation struct {
 
 	parts   []*groupPartition // nil until relieve or morsels
 	reliefs int
-	// groupsEach is the number of groups in the last complete partition, which predicts that of the next.
-	groupsEach atomic.Int64
-	readers    sync.Pool // of *radixReader
+	readers sync.Pool // of *radixReader
 }
 
 // groupPartition is one partition of a radixAggregation. Its table has the first rows, its file the next, and the chunks the rest.
@@ -260,15 +257,7 @@ func (o *partitionOutput) Next(ctx context.Context) (Batch, error) {
 
 func (o *partitionOutput) fill(ctx context.Context) error {
 	p := o.part
-	expected := int(o.of.groupsEach.Load())
-	add := func(b Batch) error {
-		err := p.groups.add(ctx, b.Cols, b.Rows, 0)
-		if g := p.groups.table.grouper; g != nil && expected > 0 {
-			g.Expect(expected + expected/16)
-		}
-		expected = 0
-		return err
-	}
+	add := func(b Batch) error { return p.groups.add(ctx, b.Cols, b.Rows, 0) }
 	if p.file != nil {
 		run, err := p.file.Finish()
 		if err != nil {
@@ -281,9 +270,6 @@ func (o *partitionOutput) fill(ctx context.Context) error {
 	}
 	if err := o.of.readChunks(ctx, p, add); err != nil {
 		return err
-	}
-	if p.groups.parts == nil {
-		o.of.groupsEach.Store(int64(p.groups.table.count))
 	}
 	return p.groups.finish(ctx, 0)
 }

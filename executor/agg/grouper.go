@@ -27,7 +27,7 @@ import (
 //   - bytes: everything else, serialized.
 //
 // A grouper begins with the first form that the types allow and goes on to the next for good when it meets a value that is
-// too large for it. The numbers given stay. See also shortenTuples.
+// too large for it. The numbers given stay.
 type Grouper struct {
 	x     *expr.Context
 	usage optimization.Usage
@@ -35,21 +35,20 @@ type Grouper struct {
 	keys  []*column.Builder
 	count int
 
-	form       form
-	lanes      []lane            // of the columns in formLanes, and in formNames where they share a word
-	named      bool              // see NameStrings
-	triedNames bool              // see shortenTuples
-	names      []*stringInterner // of the columns in formNames; nil: those of numbers
-	picks      *lateKeys         // instead of all this; nil: there are none
-	narrow     *narrowKeys       // likewise
-	table      table
-	index      finder  // instead of the table, after Index; nil: there is none
-	null       int32   // the number of the NULL key of formWord, -1 if there is none yet
-	fresh      []int32 // rows of the batch that gave new groups
-	words      []uint64
-	parts      []uint64 // scratch for packInterned: the first integer of all keys, then the second, and so on
-	bytes      byteKeys
-	found      spellingCache[int32] // results of Find since the last new group
+	form   form
+	lanes  []lane            // of the columns in formLanes, and in formNames where they share a word
+	named  bool              // see NameStrings
+	names  []*stringInterner // of the columns in formNames; nil: those of numbers
+	picks  *lateKeys         // instead of all this; nil: there are none
+	narrow *narrowKeys       // likewise
+	table  table
+	index  finder  // instead of the table, after Index; nil: there is none
+	null   int32   // the number of the NULL key of formWord, -1 if there is none yet
+	fresh  []int32 // rows of the batch that gave new groups
+	words  []uint64
+	parts  []uint64 // scratch for packInterned: the first integer of all keys, then the second, and so on
+	bytes  byteKeys
+	found  spellingCache[int32] // results of Find since the last new group
 }
 
 type form uint8
@@ -337,7 +336,6 @@ func (g *Grouper) Group(cols []arrow.Array, rows int, out []uint32) []uint32 {
 		g.count = g.picks.inner.count
 		return out
 	}
-	g.shortenTuples()
 	cols = g.decodeForForm(cols)
 	keys, ok := g.encode(cols, rows)
 	for !ok {
@@ -442,12 +440,10 @@ func (g *Grouper) promote(cols []arrow.Array) {
 	switch {
 	case lanes != nil || g.form == formNames:
 		g.share(lanes)
+	case g.form == formLanes && g.named:
+		g.become(formNames)
 	case g.form == formLanes && len(g.cols) <= maxWords:
 		g.become(formTuple)
-	case g.named && g.form == formLanes:
-		g.become(formNames)
-	case g.named && g.form == formTuple:
-		g.become(formNames)
 	case g.form == formWord:
 		g.become(formString)
 	default:

@@ -173,7 +173,7 @@ func (g *Grouper) NameStrings() {
 	g.narrow = g.newNarrowKeys()
 	g.named = len(g.cols) <= maxPackedColumns &&
 		!slices.ContainsFunc(g.cols, func(c keyColumn) bool { return !c.fitsWord() && !c.isText() })
-	if g.named && g.form == formBytes {
+	if g.named && (g.form == formBytes || g.form == formTuple) {
 		g.become(formNames)
 	}
 }
@@ -217,31 +217,6 @@ func (g *Grouper) decodeForForm(cols []arrow.Array) []arrow.Array {
 		plain[i] = column.Plain(a, nil, nil)
 	}
 	return plain
-}
-
-const (
-	// shortenGroupsMin is the number of groups from which a tupleTable exceeds the CPU cache.
-	shortenGroupsMin = 8 << 10
-	// groupsPerStringMin is the smallest ratio of groups to the distinct strings of a column at which these count as few.
-	groupsPerStringMin = 16
-)
-
-// shortenTuples switches once from many tuples to interned strings, if there are few of these and the keys then fit in one word. A
-// row then costs one cache miss instead of two, and may be indexed directly.
-func (g *Grouper) shortenTuples() {
-	if g.form != formTuple || !g.named || g.triedNames || g.count < expr.Threshold(g.x, shortenGroupsMin, 2*groupsPerStringMin) {
-		return
-	}
-	if g.triedNames = true; !slices.ContainsFunc(g.cols, func(c keyColumn) bool { return c.isText() }) {
-		return
-	}
-	tuples := g.table
-	g.become(formNames)
-	g.reinsert()
-	hasMany := func(n *stringInterner) bool { return n != nil && n.count*groupsPerStringMin > g.count }
-	if g.lanes == nil || wordsOf(g.lanes) > 1 || slices.ContainsFunc(g.names, hasMany) {
-		g.form, g.table, g.lanes, g.names = formTuple, tuples, nil, nil
-	}
 }
 
 // appendKeys appends the rows of a key column that start new groups to k.

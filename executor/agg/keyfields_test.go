@@ -12,8 +12,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// Tuples of two short strings and a number keep their group numbers while the grouper interns the strings, indexes the keys
-// directly, and gives that up again for keys with other bits. With many distinct strings it keeps the tuples.
+// Keys of two short strings and a number keep their group numbers while the grouper interns the strings, indexes the keys
+// directly, and gives that up again for keys with other bits.
 func TestCompositeKeysAreIndexedDirectly(t *testing.T) {
 	text, number := &tipb.FieldType{Tp: column.TypeVarString, Collate: -46}, &tipb.FieldType{Tp: column.TypeLongLong}
 	types := []*tipb.FieldType{text, number, text}
@@ -49,6 +49,5 @@ func TestCompositeKeysAreIndexedDirectly(t *testing.T) {
 			}
 		}
 		require.Equal(t, strings == 7, packed > 10, packed)
-		require.Equal(t, strings == 7, g.form == formNames)
 	}
 }

@@ -1,7 +1,6 @@
 package agg
 
 import (
-	"bytes"
 	"encoding/binary"
 	"math/bits"
 	"slices"
@@ -137,9 +136,6 @@ func (c *keyColumn) fitsLane() bool { return c.kind != column.Float64 && c.fitsW
 // packWords fills g.words with words that the columns share. A value too large for its lane ends it, unless mark is set.
 func (g *Grouper) packWords(cols []arrow.Array, rows int, mark bool) (ok bool) {
 	g.words = slices.Grow(g.words[:0], rows)[:rows]
-	if g.packLetters(cols) {
-		return true
-	}
 	clear(g.words)
 	for c, l := range g.lanes {
 		if !g.cols[c].pack(g.words, l, cols[c], mark) {
@@ -147,39 +143,6 @@ func (g *Grouper) packWords(cols []arrow.Array, rows int, mark bool) (ok bool) {
 		}
 	}
 	return true
-}
-
-// packLetters is packWords for two columns of strings of one byte each, such as flags and codes: one loop for both.
-func (g *Grouper) packLetters(cols []arrow.Array) bool {
-	if len(cols) != 2 {
-		return false
-	}
-	first, second := g.cols[0].letters(cols[0], g.lanes[0]), g.cols[1].letters(cols[1], g.lanes[1])
-	if first == nil || second == nil {
-		return false
-	}
-	l := g.lanes[1]
-	ones := uint64(1)<<(8*g.lanes[0].stringMax()) | 1<<(8*uint(l.stringMax())+l.shift)
-	out := g.words[:len(first)]
-	second = second[:len(first)]
-	for i, b := range first {
-		out[i] = ones | uint64(b) | uint64(second[i])<<(l.shift&63)
-	}
-	return true
-}
-
-// letters are the values of a column of strings of one byte each, without NULLs; nil of any other, or if they do not fit the
-// lane.
-func (c *keyColumn) letters(a arrow.Array, l lane) []byte {
-	s, ok := a.(*array.Binary)
-	if !ok || l.stringMax() == 0 || s.NullN() > 0 || !oneByteEach(s.ValueOffsets()) {
-		return nil
-	}
-	data := s.ValueBytes()
-	if c.trimmed && bytes.IndexByte(data, ' ') >= 0 {
-		return nil
-	}
-	return data
 }
 
 // pack adds the column to the words of out.
@@ -225,13 +188,6 @@ func (c *keyColumn) packStrings(out []uint64, l lane, a *array.Binary, mark bool
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	longest := l.stringMax()
 	top := 8 * uint(longest)
-	if letters := c.letters(a, l); letters != nil {
-		one := uint64(1) << top
-		for i, b := range letters[:len(out)] {
-			out[i] |= (one | uint64(b)) << (l.shift & 63)
-		}
-		return true
-	}
 	for i := range out {
 		var code uint64
 		from, to := c.bounds(offsets, data, i)
@@ -248,10 +204,4 @@ func (c *keyColumn) packStrings(out []uint64, l lane, a *array.Binary, mark bool
 		out[i] |= code << (l.shift & 63)
 	}
 	return true
-}
-
-// oneByteEach reports whether all strings have one byte, as flags and codes do. It may say no of more than a batch of them.
-func oneByteEach(offsets []int32) bool {
-	return len(offsets) <= column.BatchSize+1 &&
-		bytes.Equal(arrow.Int32Traits.CastToBytes(offsets), arrow.Int32Traits.CastToBytes(column.Ascending(len(offsets))))
 }
