@@ -78,7 +78,7 @@ func (r *dagRun) canParallelize() bool {
 	switch {
 	case e.Tp == tipb.ExecType_TypeAggregation:
 		e, ordered = e.Aggregation.Child, false
-	case e.Tp == tipb.ExecType_TypeTopN && len(e.TopN.PartitionBy) == 0:
+	case e.Tp == tipb.ExecType_TypeTopN:
 		e = e.TopN.Child
 	case r.tracks(): // the rows scanned so far would not form one key range
 		return false

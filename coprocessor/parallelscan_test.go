@@ -89,9 +89,12 @@ func TestParallelScanReturnsRows(t *testing.T) {
 	}
 	top := &tipb.TopN{Limit: 10, OrderBy: []*tipb.ByItem{{Expr: columnRef(1), Desc: true}}}
 	dag.Executors = append(dag.Executors, &tipb.Executor{Tp: tipb.ExecType_TypeTopN, TopN: top})
-	got := c.answer(c.cop, dag, c.ts)
-	for line := range strings.Lines(c.answer(c.rows, dag, c.ts)) {
-		require.Contains(t, got, line)
+	for _, top.PartitionBy = range [][]*tipb.ByItem{nil, {{Expr: columnRef(0)}}} {
+		got := slices.Sorted(strings.Lines(c.answer(c.cop, dag, c.ts)))
+		for line := range strings.Lines(c.answer(c.rows, dag, c.ts)) {
+			_, found := slices.BinarySearch(got, line)
+			require.True(t, found, line)
+		}
 	}
 }
 

@@ -257,6 +257,9 @@ func (o *opener) pushed(p physical.Node) ([]*tipb.Executor, error) {
 	if err != nil {
 		return nil, err
 	}
+	if scan := list[0].TblScan; scan != nil && hasSmallPartitions(p) {
+		scan.KeepOrder = new(true)
+	}
 	list = append(list, e)
 	if s, ok := p.(*physical.Select); ok {
 		return o.appendFilterJoins(list, s)
@@ -289,6 +292,14 @@ func (o *opener) scan(p *physical.Scan) *tipb.Executor {
 		e.TblScan.UsedColumnarIndexes = []*tipb.ColumnarIndexInfo{t.VectorIndexInfo(v.Index, v.Effort)}
 	}
 	return e
+}
+
+// hasSmallPartitions reports whether p is a top-N by partition that keeps much of its input. The workers of a parallel scan would
+// each sort and send nearly all of their rows.
+func hasSmallPartitions(p physical.Node) bool {
+	const reductionMin = 1024
+	s, ok := p.(*physical.Sort)
+	return ok && s.TopN && s.Keys > 0 && reductionMin*s.Rows > s.Child.Basics().Rows
 }
 
 // bindPath fills outer references into a path's values.
