@@ -122,11 +122,13 @@ func (t *workerTeam) next(ctx context.Context) (Batch, error) {
 }
 
 func (t *workerTeam) stepOrWait(ctx context.Context) {
-	if !t.step(ctx) {
-		select {
-		case <-t.changed:
-		case <-ctx.Done():
-		}
+	if t.step(ctx) {
+		t.env.Parallel.Yield()
+		return
+	}
+	select {
+	case <-t.changed:
+	case <-ctx.Done():
 	}
 }
 

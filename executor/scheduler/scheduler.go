@@ -4,8 +4,9 @@
 //	Job                    morsels of one query that other goroutines may take
 //	helper                 a goroutine that runs jobs on a core that no slot occupies
 //
-// Requests queue for slots in order of arrival, and never wait for helpers. A helper runs a job for one quantum, and then takes the
-// next of the highest priority, so jobs share the idle cores equally. It ends when there is no job or no idle core.
+// Requests queue for slots, those first that have computed least, and never wait for helpers. A helper runs a job for one quantum,
+// and then takes the next of the highest priority, so jobs share the idle cores equally. It ends when there is no job or no idle
+// core.
 //
 // Invariants: a helper never blocks, and the owner of a job can do all of its work alone. Waiting for a helper can therefore not
 // deadlock, even with a slot.
@@ -18,8 +19,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/semaphore"
 
 	"github.com/scree-db/scree/executor/priority"
 	"github.com/scree-db/scree/internal/clock"
@@ -42,10 +41,10 @@ type Scheduler struct {
 	// Priorities hold back what is less urgent than others.
 	Priorities *priority.Scheduler
 
-	sem     *semaphore.Weighted
-	waiting atomic.Int64 // for a slot
+	queue   slotQueue
 	turn    atomic.Int64 // how long a slot is held while others wait, smoothed, in nanoseconds
 	added   atomic.Int64 // see AddSlot
+	yielded atomic.Int64 // when the owner of some job last did, in Unix nanoseconds
 	busy    atomic.Int64 // held slots and running helpers
 
 	mu     sync.Mutex
@@ -63,8 +62,7 @@ func New(o Options) *Scheduler {
 	}
 	cores := int64(cmp.Or(o.Cores, runtime.GOMAXPROCS(0)))
 	s := &Scheduler{cores: cores, slots: cmp.Or(int64(o.Slots), cores), now: o.Now, Priorities: priority.NewScheduler(o.Now, o.Sleep)}
-	s.sem = semaphore.NewWeighted(s.slots + addedSlotsMax)
-	s.sem.TryAcquire(addedSlotsMax)
+	s.queue.add(s.slots)
 	return s
 }
 

@@ -19,7 +19,8 @@ type Slot struct {
 	s       *Scheduler
 	held    bool
 	taken   time.Time
-	yielded time.Time // when the request last let network goroutines run
+	used    time.Duration // for which it was held before taken
+	yielded time.Time     // when the request last let network goroutines run
 	pacer   priority.Pacer
 }
 
@@ -29,14 +30,14 @@ func (s *Scheduler) NewSlot(p priority.Priority) *Slot {
 }
 
 // Contended reports whether requests are waiting for a slot.
-func (s *Scheduler) Contended() bool { return s.waiting.Load() > 0 }
+func (s *Scheduler) Contended() bool { return s.queue.waiting.Load() > 0 }
 
 // Wait estimates how long a new request would wait for its slot.
 func (s *Scheduler) Wait() time.Duration {
-	return time.Duration(s.waiting.Load() * s.turn.Load() / s.slots)
+	return time.Duration(s.queue.waiting.Load() * s.turn.Load() / s.slots)
 }
 
-// addedSlotsMax is the reserve of AddSlot.
+// addedSlotsMax bounds AddSlot.
 const addedSlotsMax = 256
 
 // AddSlot makes up for a slot that is held by a computation which cannot yield, until remove is called. Other requests then share
@@ -46,13 +47,10 @@ func (s *Scheduler) AddSlot() (remove func()) {
 		s.added.Add(-1)
 		return func() {}
 	}
-	s.sem.Release(1)
+	s.queue.add(1)
 	return func() {
-		go func() {
-			if s.sem.Acquire(context.Background(), 1) == nil {
-				s.added.Add(-1)
-			}
-		}()
+		s.queue.add(-1)
+		s.added.Add(-1)
 	}
 }
 
@@ -63,23 +61,20 @@ func (s *Scheduler) noteTurn(d time.Duration) {
 	s.turn.Store(old + (int64(d)-old)/weight) // one that is lost to another's at the same time does not matter
 }
 
-func (s *Scheduler) acquire(ctx context.Context) error {
-	if s.sem.TryAcquire(1) {
-		return nil
-	}
-	s.waiting.Add(1)
-	defer s.waiting.Add(-1)
-	return s.sem.Acquire(ctx, 1)
-}
+// postponementMax bounds for how long later requests overtake one that has computed much, so that it cannot starve.
+const postponementMax = 20 * time.Millisecond
+
+// deadline returns the request's place in the queue.
+func (t *Slot) deadline(now time.Time) time.Time { return now.Add(min(t.used, postponementMax)) }
 
 // Spare returns another slot for the same request, held. It returns nil if none is free, or urgent requests are active.
 func (t *Slot) Spare() *Slot {
 	s, now := t.s, t.s.now()
-	if s.Contended() || t.pacer.Outranked(now) || !s.sem.TryAcquire(1) {
+	if t.pacer.Outranked(now) || !s.queue.tryAcquire() {
 		return nil
 	}
 	s.busy.Add(1)
-	return &Slot{s: s, held: true, taken: now, yielded: now, pacer: t.pacer.Another(now)}
+	return &Slot{s: s, held: true, taken: now, used: t.used, yielded: now, pacer: t.pacer.Another(now)}
 }
 
 // Go runs f on a new goroutine with a Spare slot, and reports whether there was one. Unlike a helper, f may block, but must release
@@ -100,12 +95,14 @@ func (t *Slot) Acquire(ctx context.Context) error {
 	if t == nil || t.held || t.Free > 0 {
 		return nil
 	}
-	if err := t.s.acquire(ctx); err != nil {
+	if err := t.s.queue.acquire(ctx, t.deadline(t.s.now())); err != nil {
 		return err
 	}
 	t.s.busy.Add(1)
 	t.held, t.taken = true, t.s.now()
-	t.yielded = t.taken
+	if t.yielded.IsZero() {
+		t.yielded = t.taken
+	}
 	t.pacer.Resume(t.taken)
 	return nil
 }
@@ -113,15 +110,16 @@ func (t *Slot) Acquire(ctx context.Context) error {
 // Release returns the slot, at the end or while the request waits for something else.
 func (t *Slot) Release() {
 	if t != nil && t.held {
-		t.s.noteTurn(t.s.now().Sub(t.taken))
-		t.s.sem.Release(1)
-		t.held = false
+		turn := t.s.now().Sub(t.taken)
+		t.s.noteTurn(turn)
+		t.s.queue.add(1)
+		t.held, t.used = false, t.used+turn
 		t.s.coreReleased()
 	}
 }
 
-// Yield lets the next in the queue go first, if there is one, and at times the network. A request pauses while more urgent
-// ones are active.
+// Yield lets requests with earlier deadlines go first, and at times the network. A request pauses while more urgent ones
+// are active.
 func (t *Slot) Yield(ctx context.Context) error {
 	if t == nil {
 		return nil
@@ -138,11 +136,13 @@ func (t *Slot) Yield(ctx context.Context) error {
 		}
 		return t.Acquire(ctx)
 	}
-	if !t.s.Contended() {
-		t.taken = now // no request has waited for this slot
-		if now.Sub(t.yielded) >= yieldInterval {
-			yield.Now()
-			t.yielded = nextYieldBase(now, t.s.now())
+	if now.Sub(t.yielded) >= yieldInterval {
+		yield.Now()
+		t.yielded = nextYieldBase(now, t.s.now())
+	}
+	if !t.s.queue.hasEarlier(t.deadline(now)) {
+		if t.held {
+			t.used, t.taken = t.used+now.Sub(t.taken), now // no request has waited for this slot
 		}
 		return nil
 	}

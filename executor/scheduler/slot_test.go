@@ -1,7 +1,9 @@
 package scheduler
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -24,13 +26,45 @@ func TestAddedSlotsAreBounded(t *testing.T) {
 	for range addedSlotsMax + 1 {
 		removals = append(removals, s.AddSlot())
 	}
-	require.False(t, s.sem.TryAcquire(addedSlotsMax+2))
-	require.True(t, s.sem.TryAcquire(addedSlotsMax+1))
-	s.sem.Release(addedSlotsMax + 1)
+	require.EqualValues(t, addedSlotsMax+1, s.queue.free)
 	for _, remove := range removals {
 		remove()
 	}
-	require.Eventually(t, func() bool { return s.added.Load() == 0 }, time.Minute, time.Millisecond)
-	require.False(t, s.sem.TryAcquire(2))
-	require.True(t, s.sem.TryAcquire(1))
+	require.EqualValues(t, 1, s.queue.free)
+}
+
+// The request that has computed least gets the next slot, unless another has waited for postponementMax. A cancelled one gets none.
+func TestShortRequestsGoFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(Options{Slots: 1})
+		holder := s.NewSlot(0)
+		require.NoError(t, holder.Acquire(t.Context()))
+		var order []string
+		queue := func(ctx context.Context, name string, used time.Duration) {
+			slot := s.NewSlot(0)
+			slot.used = used
+			go func() {
+				if slot.Acquire(ctx) == nil {
+					order = append(order, name)
+					slot.Release()
+				}
+			}()
+			synctest.Wait()
+		}
+		cancelled, cancel := context.WithCancel(t.Context())
+		queue(t.Context(), "old", time.Hour)
+		time.Sleep(postponementMax)
+		queue(t.Context(), "long", time.Hour)
+		queue(cancelled, "cancelled", 0)
+		queue(t.Context(), "medium", time.Millisecond)
+		queue(t.Context(), "short", 0)
+		queue(t.Context(), "also short", 0)
+		cancel()
+		synctest.Wait()
+		holder.Release()
+		synctest.Wait()
+		require.Equal(t, []string{"old", "short", "also short", "medium", "long"}, order)
+		require.EqualValues(t, 1, s.queue.free)
+		require.False(t, s.Contended())
+	})
 }
