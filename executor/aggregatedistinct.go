@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"errors"
+	"math"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -94,7 +95,8 @@ func (a *aggregation) settlePart(ctx context.Context, o *overflow) error {
 		if tight, err := a.resize(a.bytes()); !tight {
 			return err
 		}
-		if p.depth < maxSplits {
+		// Splitting helps only if the values are what is large, rather than the groups or the other operators.
+		if p.depth < maxSplits && o.set.ValueBytes() >= a.memory.Share(spillShare, math.MaxInt64) {
 			if err := o.drain(ctx, &a.account, p.depth); err != nil {
 				return err
 			}

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
@@ -74,7 +75,8 @@ func sampleThreshold(x *expr.Context) int {
 // allowParallel lets a new aggregation become parallel, if its environment and its functions permit.
 func (a *aggregation) allowParallel(env *Env) {
 	least := expr.Threshold[int64](env.Expr, parallelMemoryMin, 1)
-	if !env.runsPipelines(optimization.ParallelAggregation) || env.Memory.Share(1, least) < least || !a.plan.isPartitionable() {
+	if !env.runsPipelines(optimization.ParallelAggregation) || env.Memory.Share(1, least) < least || !a.plan.isPartitionable() ||
+		slices.ContainsFunc(a.eval.sources, func(e *tipb.Expr) bool { return hasLongGenerator(e, expr.MaxDepth) }) {
 		return
 	}
 	if a.mayBeParallel = true; !a.plan.isSplittable() {

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -97,6 +98,63 @@ func TestParallelAggregationKeepsMemoryLimit(t *testing.T) {
 		require.Equal(t, []string{want}, integerResult(t, env, root, in))
 		require.LessOrEqual(t, env.Memory.Peak(), int64(limit), "%d groups", groups)
 		require.Zero(t, env.Memory.Used())
+	}
+}
+
+// DISTINCT functions in many small groups spill within the limit, and do not split their few values again and again.
+func TestParallelDistinctInManyGroupsSpillsOnce(t *testing.T) {
+	const rows = 400_000
+	fields := types(bigint, folded, bigint)
+	in := batchesOf(column.BatchSize, fields, rows, func(i int, out []*column.Builder) {
+		out[0].AppendInt64(int64(i / 2))
+		out[1].AppendBytes(fmt.Appendf(nil, "%016x%016x", uint64(i)*0x9e3779b97f4a7c15, i))
+		out[2].AppendInt64(int64(i))
+	})
+	groups := aggOf(leaf(0), exprs(col(1, folded), col(0, bigint)),
+		distinct(fn(tipb.ExprType_Count, bigint, col(2, bigint))), distinct(fn(tipb.ExprType_Sum, decimalType(40, 0), col(2, bigint))))
+	root := aggOf(groups, nil, fn(tipb.ExprType_Sum, decimalType(40, 0), col(0, bigint)))
+	for _, limit := range []int64{parallelMemoryMin, 2 * parallelMemoryMin} {
+		fs := &spill.MemFS{}
+		env := spilling(fs, limit)
+		env.Parallel = testWorkers(16)
+		op, err := Build(root, func(*tipb.Executor) (Operator, error) { return NewValues(fields, in...), nil }, env)
+		require.NoError(t, err)
+		got, err := drain(t, op)
+		require.NoError(t, errors.Join(err, op.Close()))
+		require.Equal(t, []string{fmt.Sprint(rows)}, got)
+		require.Less(t, fs.Written(), 4*int(limit), "limit %d", limit)
+	}
+}
+
+// A worker's small table may exceed the limit while another operator holds all memory, but a large one may not.
+func TestWorkerOverdrawsWhatCannotSpill(t *testing.T) {
+	const limit = 32 << 20
+	env := spilling(&spill.MemFS{}, limit)
+	require.NoError(t, env.Memory.Grow(limit))
+	own, worker := newAccount(env), newAccount(env.forWorker())
+	require.Error(t, own.set(1<<10))
+	require.NoError(t, worker.set(limit/spillShare))
+	require.Error(t, worker.set(limit/spillShare+1))
+	worker.close()
+	require.EqualValues(t, limit, env.Memory.Used())
+}
+
+// Generated strings are not charged, so no worker computes them.
+func TestLongStringsStayOnOneGoroutine(t *testing.T) {
+	long := &tipb.FieldType{Tp: column.TypeVarString, Flen: wideLengthMin, Collate: -63}
+	spaces := call(tipb.ScalarFuncSig_Space, col(0, bigint))
+	spaces.FieldType = long
+	in := integerRows(100, 1000, func(i int) int { return i % 50 })
+	for _, root := range []*tipb.Executor{
+		aggOf(leaf(0), exprs(col(0, bigint)), fn(tipb.ExprType_Max, long, spaces)),
+		windowOf(sortOf(leaf(0), by(false, col(0, bigint))), []*tipb.ByItem{by(false, col(0, bigint))}, nil, nil,
+			fn(tipb.ExprType_Max, long, spaces)),
+	} {
+		env := lowerThresholds(testEnv())
+		env.Parallel = testWorkers(8)
+		before := optimization.ParallelAggregation.Applications() + optimization.ParallelWindow.Applications()
+		require.Equal(t, integerResult(t, testEnv(), root, in), integerResult(t, env, root, in))
+		require.Equal(t, before, optimization.ParallelAggregation.Applications()+optimization.ParallelWindow.Applications())
 	}
 }
 

@@ -116,9 +116,13 @@ func (r *radixAggregation) relieve(ctx context.Context) error {
 	if err := r.absorb(ctx, r.parts[0], room); err != nil {
 		return err
 	}
-	if grown := (r.parts[0].bytes() - before) * int64(len(r.parts)); 2*grown > r.buffered && !r.memory.Tight(r.buffered) && !forced {
+	reduces := 2*(r.parts[0].bytes()-before)*int64(len(r.parts)) <= r.buffered
+	if !reduces && !r.memory.Tight(r.buffered) && !forced {
 		r.limit = 2 * r.buffered
 		return r.chargeTables()
+	}
+	if !reduces || r.parts[0].bytes()-before > room { // every table would exceed its room, by up to the groups of a batch
+		room = 0
 	}
 	return r.absorbAll(ctx, room)
 }

@@ -75,7 +75,7 @@ func (e *evaluator) next(ctx context.Context) (Batch, error) {
 // isParallel reports whether workers may read the input ahead, and evaluate the expressions.
 func (e *evaluator) isParallel() bool {
 	_, pushed := e.in.(*pushInput)
-	return e.scan == nil && !pushed && !anyVolatile(e.sources)
+	return e.scan == nil && !pushed && !anySerialExpr(e.sources)
 }
 
 // eval evaluates expression i on b, unless group has done so.

@@ -68,7 +68,7 @@ func (x *expand) Fields() []*tipb.FieldType { return x.fields }
 func (x *expand) Close() error              { return x.in.Close() }
 
 func (x *expand) AcceptMorsels() {
-	if !slices.ContainsFunc(x.desc.Expand2.ProjExprs, func(level *tipb.ExprSlice) bool { return anyVolatile(level.GetExprs()) }) {
+	if !slices.ContainsFunc(x.desc.Expand2.ProjExprs, func(level *tipb.ExprSlice) bool { return anySerialExpr(level.GetExprs()) }) {
 		AcceptMorsels(x.in)
 	}
 }

@@ -24,7 +24,7 @@ import (
 func (j *hashJoin) canUseWorkers() bool {
 	d := j.desc
 	return j.env.runsPipelines(optimization.ParallelJoin) &&
-		!anyVolatile(d.LeftJoinKeys, d.RightJoinKeys, d.LeftConditions, d.RightConditions, d.OtherConditions, d.OtherEqConditionsFromIn)
+		!anySerialExpr(d.LeftJoinKeys, d.RightJoinKeys, d.LeftConditions, d.RightConditions, d.OtherConditions, d.OtherEqConditionsFromIn)
 }
 
 // canProbeInParallel reports whether workers could probe the table, which is built. The join must have no build-side condition. Its

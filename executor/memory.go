@@ -230,6 +230,9 @@ type account struct {
 	peak   int64
 	// spillIn counts the calls of resize down to one forced spill, if size thresholds are lowered. 0 forces none.
 	spillIn int
+	// inWorker lets the account overdraw while it is too small to spill. The statement's goroutine runs meanwhile, and one of its
+	// operators may hold nearly all memory until it has spilled.
+	inWorker bool
 }
 
 // forcedSpillBatch is the batch after which an operator spills if size thresholds are lowered. Smaller inputs stay in memory,
@@ -237,7 +240,7 @@ type account struct {
 const forcedSpillBatch = 8
 
 func newAccount(env *Env) account {
-	return account{memory: env.Memory, dir: env.Spill, spillIn: expr.Threshold(env.Expr, 0, forcedSpillBatch)}
+	return account{memory: env.Memory, dir: env.Spill, spillIn: expr.Threshold(env.Expr, 0, forcedSpillBatch), inWorker: env.inWorker}
 }
 
 // set brings the charge to n bytes.
@@ -245,7 +248,10 @@ func (a *account) set(n int64) error {
 	if n < a.held {
 		a.memory.Shrink(a.held - n)
 	} else if err := a.memory.Grow(n - a.held); err != nil && !a.memory.borrow(n-a.held, n) {
-		return err
+		if !a.inWorker || n > a.memory.Share(spillShare, workerBytes) {
+			return err
+		}
+		a.memory.Overdraw(n - a.held)
 	}
 	a.held = n
 	a.peak = max(a.peak, n)

@@ -74,9 +74,12 @@ func AcceptMorsels(op Operator) {
 	}
 }
 
-// anyVolatile reports whether some expression must be evaluated by one goroutine, in the order of rows.
-func anyVolatile(lists ...[]*tipb.Expr) bool {
-	return slices.ContainsFunc(lists, func(list []*tipb.Expr) bool { return slices.ContainsFunc(list, expr.IsVolatile) })
+// isSerialExpr reports whether workers must not evaluate e. A volatile expression needs the order of rows. Long generated strings are
+// not charged, so each worker would add a whole batch of them to the query's memory.
+func isSerialExpr(e *tipb.Expr) bool { return expr.IsVolatile(e) || hasLongGenerator(e, expr.MaxDepth) }
+
+func anySerialExpr(lists ...[]*tipb.Expr) bool {
+	return slices.ContainsFunc(lists, func(list []*tipb.Expr) bool { return slices.ContainsFunc(list, isSerialExpr) })
 }
 
 // parallelMinRows is the number of rows that an operator processes serially before it starts workers.

@@ -78,6 +78,8 @@ type Env struct {
 	Sorted *atomic.Uint64
 	// SortKeys, if not nil, is shown the first ORDER BY column of each batch that a TopN reads.
 	SortKeys func(keys arrow.Array, b Batch)
+
+	inWorker bool // see forWorker
 }
 
 // UnsupportedError names a part of a plan that no operator runs.

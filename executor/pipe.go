@@ -37,7 +37,7 @@ func newSelection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, erro
 func (s *selection) Lasting() bool { return hasStableBatches(s.Operator) }
 
 func (s *selection) AcceptMorsels() {
-	if !anyVolatile(s.desc.Selection.Conditions) {
+	if !anySerialExpr(s.desc.Selection.Conditions) {
 		AcceptMorsels(s.Operator)
 	}
 }
@@ -139,7 +139,7 @@ func (p *projection) Close() error              { return p.in.Close() }
 
 // AcceptMorsels is refused for long strings too, whose intermediate results are not charged.
 func (p *projection) AcceptMorsels() {
-	if exprs := p.desc.Projection.Exprs; !anyVolatile(exprs) && len(wideColumns(exprs)) == 0 {
+	if exprs := p.desc.Projection.Exprs; !anySerialExpr(exprs) && len(wideColumns(exprs)) == 0 {
 		AcceptMorsels(p.in)
 	}
 }

@@ -148,7 +148,7 @@ type orderedInput struct {
 
 // allowWorkers lets workers run the stage, which evaluates the given keys, if the statement may start a pipeline.
 func (o *orderedInput) allowWorkers(keys []*tipb.ByItem, stage Stage) {
-	if o.env.runsPipelines(o.id) && !slices.ContainsFunc(keys, func(k *tipb.ByItem) bool { return expr.IsVolatile(k.Expr) }) {
+	if o.env.runsPipelines(o.id) && !slices.ContainsFunc(keys, func(k *tipb.ByItem) bool { return isSerialExpr(k.Expr) }) {
 		o.stage = stage
 		AcceptMorsels(o.in)
 	}

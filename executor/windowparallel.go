@@ -43,10 +43,10 @@ const (
 )
 
 // canParallelize reports whether w can run as a parallelWindow. It needs several workers, a PARTITION BY of plain input columns,
-// and no volatile expression.
+// and no expression that isSerialExpr.
 func (w *window) canParallelize(d *tipb.Window, env *Env) bool {
 	return env.runsPipelines(optimization.ParallelWindow) && len(w.edges.partition) > 0 &&
-		!slices.ContainsFunc(slices.Concat(w.eval.exprs.sources, d.FuncDesc), expr.IsVolatile) &&
+		!anySerialExpr(w.eval.exprs.sources, d.FuncDesc) &&
 		!slices.ContainsFunc(w.edges.partition, func(k windowKey) bool { return k.place >= w.eval.inputs })
 }
 

@@ -408,7 +408,7 @@ func (e *Env) forWorker() *Env {
 	if e.Expr.Warnings != nil {
 		x.Warnings.Limit = e.Expr.Warnings.Limit
 	}
-	return &Env{Expr: &x, Partial: e.Partial, Repeats: e.Repeats, Memory: e.Memory}
+	return &Env{Expr: &x, Partial: e.Partial, Repeats: e.Repeats, Memory: e.Memory, inWorker: true}
 }
 
 // collectWarnings moves the warnings of a worker, which must be idle, to those of the statement.

@@ -81,6 +81,9 @@ func (d *Distinct) Drain(use func(pairs []arrow.Array, rows int) error) (err err
 	return d.empty(use)
 }
 
+// ValueBytes is the memory of the values that Drain would release.
+func (d *Distinct) ValueBytes() int64 { return d.seen.Bytes() }
+
 // Add adds pairs, in columns of Types, to a set that was drained before.
 func (d *Distinct) Add(pairs []arrow.Array, rows int) { d.ids = d.seen.Group(pairs, rows, d.ids) }
 
