@@ -74,8 +74,8 @@ func AcceptMorsels(op Operator) {
 	}
 }
 
-// isSerialExpr reports whether workers must not evaluate e. A volatile expression needs the order of rows. Long generated strings are
-// not charged, so each worker would add a whole batch of them to the query's memory.
+// isSerialExpr reports whether workers must not evaluate e. A volatile expression needs the order of rows. Long generated strings
+// are not charged, so each worker would add a whole batch of them to the query's memory.
 func isSerialExpr(e *tipb.Expr) bool { return expr.IsVolatile(e) || hasLongGenerator(e, expr.MaxDepth) }
 
 func anySerialExpr(lists ...[]*tipb.Expr) bool {
