@@ -40,7 +40,7 @@ func (t *Txn) releaseAbandoned() {
 		return
 	}
 	c, startTS, sorted := t.c, t.startTS, sortedSet(keys)
-	c.spawn(func(ctx context.Context) {
+	c.addToBacklog(len(sorted), func(ctx context.Context) {
 		for _, pause := range abandonedReleases {
 			if c.opts.Sleep(ctx, pause) != nil {
 				return

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -102,10 +103,35 @@ func (b *Backoff) sleep(ctx context.Context, k *backoffKind, d time.Duration, ca
 		}
 		return &budgetError{kind: k.name, cause: cause}
 	}
+	if d > 0 {
+		sleepers := b.c.sleepersOf(k)
+		d = max(d, retryPause(sleepers.Add(1), b.c.opts.Concurrency))
+		defer sleepers.Add(-1)
+	}
 	b.left -= d
 	b.c.metrics.waits[k].Observe(d.Seconds())
 	defer enterPause(ctx, cause).Leave()
 	return b.c.opts.Sleep(ctx, d)
+}
+
+// The retry budget of a client. For each unit of Options.Concurrency, freeSleepers operations back off by their own schedule. More
+// pause so long that they make retryRate further attempts a second together, or for retryPauseMax.
+const (
+	freeSleepers, retryRate = 16, 500
+	retryPauseMax           = time.Second
+)
+
+// retryPause returns the least pause of an operation while so many back off.
+func retryPause(sleepers int64, concurrency int) time.Duration {
+	return min(time.Duration(sleepers/int64(concurrency)-freeSleepers)*time.Second/retryRate, retryPauseMax)
+}
+
+// sleepersOf returns the number of operations that back off. Waits for locks count apart, so that an outage does not slow them.
+func (c *router) sleepersOf(k *backoffKind) *atomic.Int64 {
+	if k == backoffLock {
+		return &c.lockSleepers
+	}
+	return &c.sleepers
 }
 
 // enterPause opens the span of a pause before a retry.

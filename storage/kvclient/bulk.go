@@ -190,9 +190,13 @@ func (b *bulk) commitLocks(ctx context.Context, cm *committer, commitTS uint64) 
 	return cm.c.resolveSpan(ctx, cm.startTS, commitTS, b.span)
 }
 
+func (*bulk) mayHoldLocks(*committer) bool { return true }
+
 func (b *bulk) rollbackLocks(ctx context.Context, _ *committer) error { return b.removeLocks(ctx) }
 
-func (*bulk) inBackground(cm *committer, f func(context.Context) error) { cm.c.cleanUp(cm.startTS, f) }
+func (*bulk) inBackground(cm *committer, f func(context.Context) error) {
+	cm.c.cleanUp(cm.startTS, hugeTxn, f)
+}
 
 // stop ends the heartbeat.
 func (b *bulk) stop() {
@@ -211,7 +215,7 @@ func (b *bulk) rollback() {
 	b.stop()
 	b.abort()
 	if b.primary != nil {
-		b.t.c.cleanUp(b.t.startTS, b.removeLocks)
+		b.t.c.cleanUp(b.t.startTS, hugeTxn, b.removeLocks)
 	}
 }
 

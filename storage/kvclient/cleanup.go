@@ -5,14 +5,14 @@ import (
 	"sync/atomic"
 )
 
-// cleanUp runs the removal of a transaction's locks in the background. Readers resolve the locks that it leaves.
-func (c *Client) cleanUp(startTS uint64, remove func(context.Context) error) {
+// cleanUp runs the removal of the locks on so many keys in the background. Readers resolve the locks that it leaves.
+func (c *Client) cleanUp(startTS uint64, keys int, remove func(context.Context) error) {
 	var done chan struct{}
 	if watched, ok := c.cleanups.Load(startTS); ok {
 		done = make(chan struct{})
 		watched.(*Cleanup).done.CompareAndSwap(nil, &done)
 	}
-	c.spawn(func(ctx context.Context) {
+	c.addToBacklog(keys, func(ctx context.Context) {
 		if done != nil {
 			defer close(done)
 		}
@@ -20,6 +20,35 @@ func (c *Client) cleanUp(startTS uint64, remove func(context.Context) error) {
 			c.opts.Logger.Warn("cannot remove all locks of a transaction; readers will", "start_ts", startTS, "err", err)
 		}
 	})
+}
+
+const (
+	// backlogMax bounds the weight of the backlog, for each unit of Options.Concurrency. If all its work has the same keys, a store
+	// needs about a second for it.
+	backlogMax = 4096
+	// requestWeight is the weight of a task apart from its keys.
+	requestWeight = 16
+)
+
+// addToBacklog runs a task that removes the locks on so many keys in the background. If the backlog is full, the caller runs it
+// instead, for at most releaseMax. Huge transactions are exempt: their locks must not be left to readers, and they take too long to
+// be many.
+func (c *Client) addToBacklog(keys int, task func(context.Context)) {
+	weight := int64(keys + requestWeight)
+	if keys >= hugeTxn {
+		weight = 0
+	}
+	if before := c.backlog.Add(weight) - weight; weight == 0 || before < int64(backlogMax*c.opts.Concurrency) {
+		c.background.Go(func() {
+			defer c.backlog.Add(-weight)
+			task(c.ctx)
+		})
+		return
+	}
+	c.backlog.Add(-weight)
+	ctx, cancel := context.WithTimeout(c.ctx, c.stretch(releaseMax))
+	defer cancel()
+	task(ctx)
 }
 
 // Cleanup is the removal of a transaction's locks that follows its commit or rollback. For a large transaction it may take longer

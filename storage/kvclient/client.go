@@ -121,6 +121,7 @@ type Client struct {
 
 	// background runs secondary commits and roll-backs of failed prewrites; Close lets it finish.
 	background sync.WaitGroup
+	backlog    atomic.Int64 // see addToBacklog
 	ctx        context.Context
 	cancel     context.CancelCauseFunc
 	// heartbeats are those of transactions under way, and beats counts their goroutines; Close ends them.

@@ -70,8 +70,6 @@ type committer struct {
 	storeValidates bool
 	// checksKeys is set if a request that may commit has mutations that leave no lock, and so no record of the outcome.
 	checksKeys bool
-	// unsent is set if the transaction has failed before its first prewrite, so that there is nothing to roll back.
-	unsent bool
 
 	// mu guards the rest while requests are in flight.
 	mu    sync.Mutex
@@ -88,6 +86,9 @@ type committer struct {
 	// prepared is set once a prewrite has asked for prepared versions. ranges then covers all prewritten keys, by region ID.
 	prepared bool
 	ranges   map[uint64]KeyRange
+	// written has the items of the requests that may have left locks, unless the transaction has spilled.
+	written     [][]int32
+	writtenRoom [2][]int32
 }
 
 // mutationSource holds a transaction's writes: in memory (memorySource), in temporary files (ending), or already as locks in the
@@ -97,6 +98,8 @@ type mutationSource interface {
 	prewrite(ctx context.Context, cm *committer) error
 	// commitLocks commits the locks that remain after the commit point.
 	commitLocks(ctx context.Context, cm *committer, commitTS uint64) error
+	// mayHoldLocks reports whether rollbackLocks has anything to do.
+	mayHoldLocks(cm *committer) bool
 	// rollbackLocks removes all locks, after a complete or partial prewrite.
 	rollbackLocks(ctx context.Context, cm *committer) error
 	// inBackground runs f later, while the mutations are still readable.
@@ -207,7 +210,7 @@ func (cm *committer) run(ctx context.Context, source mutationSource) error {
 		cm.rangeLocks.releaseCommitted(cm.onePCStore)
 	}
 	switch {
-	case undetermined, cm.unsent:
+	case undetermined, err != nil && !source.mayHoldLocks(cm):
 	case err != nil:
 		source.inBackground(cm, func(ctx context.Context) error { return cm.rollbackLocks(ctx, source) })
 	case cm.onePCTS == 0 && (cm.locks > 1 || cm.locks == 1 && cm.async):

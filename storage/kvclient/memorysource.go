@@ -1,7 +1,9 @@
 package kvclient
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 )
@@ -58,10 +60,26 @@ func (memorySource) commitLocks(ctx context.Context, cm *committer, commitTS uin
 	return cm.eachLock(ctx, cm.c, committed, backgroundCommitRequest(cm.startTS, commitTS, priority))
 }
 
-func (memorySource) rollbackLocks(ctx context.Context, cm *committer) error {
-	return cm.eachLock(ctx, cm.c, nil, rollbackRequest(cm.startTS))
+func (memorySource) mayHoldLocks(cm *committer) bool {
+	return cm.forUpdateTS != 0 || len(cm.written) > 0 || cm.prepared
+}
+
+// rollbackLocks leaves out the keys that an optimistic transaction cannot have locked, because each would get a rollback record.
+// The primary gets one, so that readers can resolve the locks that this fails to remove.
+func (m memorySource) rollbackLocks(ctx context.Context, cm *committer) error {
+	locked := chunk{buf: m.buf, items: cm.items}
+	if cm.forUpdateTS == 0 {
+		written := make([]bool, len(m.buf.entries))
+		for _, item := range slices.Concat(cm.written...) {
+			written[item] = true
+		}
+		locked.items = slices.DeleteFunc(slices.Clone(cm.items), func(item int32) bool {
+			return !written[item] && !bytes.Equal(m.buf.entries[item].key, cm.primary)
+		})
+	}
+	return locked.eachLock(ctx, cm.c, nil, rollbackRequest(cm.startTS))
 }
 
 func (memorySource) inBackground(cm *committer, f func(context.Context) error) {
-	cm.c.cleanUp(cm.startTS, f)
+	cm.c.cleanUp(cm.startTS, cm.keys, f)
 }

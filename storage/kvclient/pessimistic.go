@@ -517,7 +517,7 @@ func (t *Txn) release(p *pessimism, keys [][]byte) {
 		giveUp(err)
 		return
 	}
-	c.spawn(func(ctx context.Context) {
+	c.addToBacklog(len(keys), func(ctx context.Context) {
 		if err := c.sendKeys(ctx, c.newBackoff(c.opts.WriteBudget), keys, release); err != nil {
 			giveUp(err)
 		}

@@ -169,6 +169,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 			cm.rangeLocks.markReliance(req)
 			if resp, err = cm.sendPrewrite(ctx, st, r, req); !isPermanent(err) && maybeApplied(resp.GetRegionError(), err) {
 				cm.noteLost(req)
+				cm.noteWritten(b.items)
 			}
 			if b.whole && resp.GetRegionError().GetKeyNotInRegion() != nil {
 				cm.apart = true
@@ -190,6 +191,7 @@ func (cm *committer) prewrite(ctx context.Context, bo *Backoff, b itemBatch) err
 		cm.c.metrics.multiRegionCommits.Inc()
 	}
 	cm.accept(resp, b.region)
+	cm.noteWritten(b.items)
 	return nil
 }
 
@@ -302,6 +304,18 @@ func (cm *committer) noteLost(req *kvrpcpb.PrewriteRequest) {
 	defer cm.mu.Unlock()
 	cm.lost = true
 	cm.open = cm.open || req.TryOnePc || req.UseAsyncCommit || cm.storeValidates
+}
+
+// noteWritten records that a request may have locked items. One that a store has refused has locked none.
+func (cm *committer) noteWritten(items []int32) {
+	cm.mu.Lock()
+	defer cm.mu.Unlock()
+	if cm.written == nil {
+		cm.written = cm.writtenRoom[:0]
+	}
+	if cm.spill == nil {
+		cm.written = append(cm.written, items)
+	}
 }
 
 // accept takes over what a store answered: one that does not choose a commit ts makes it two phases.

@@ -14,9 +14,7 @@ func (cm *committer) probe(ctx context.Context, bo *Backoff, batches []itemBatch
 	if !cm.impatient || cm.forUpdateTS != 0 || cm.keys < hugeTxn {
 		return nil
 	}
-	err := cm.c.sendBatches(ctx, bo, batches, cm.probeBatch)
-	cm.unsent = err != nil
-	return err
+	return cm.c.sendBatches(ctx, bo, batches, cm.probeBatch)
 }
 
 // probeBatch examines only the first locks in the span of a batch. The prewrite finds any others.

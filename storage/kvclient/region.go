@@ -91,6 +91,7 @@ type regionCache struct {
 	placement Placement
 	keys      keyForm
 	now       func() time.Time
+	lookups   sharedLookups[string] // by the start of a gap between cached regions
 
 	mu     sync.RWMutex
 	sorted []*Region
@@ -110,12 +111,11 @@ func (c *regionCache) locate(ctx context.Context, bo *Backoff, key []byte) (*Reg
 	}
 	var r *Region
 	err := bo.askPD(ctx, func() (err error) {
-		r, err = c.load(ctx, key)
+		r, err = c.lookUp(ctx, key, func() (*Region, error) { return c.load(ctx, key) })
 		return err
 	})
 	switch {
 	case err == nil:
-		c.insert(r)
 		return r, nil
 	case ctx.Err() != nil:
 		return nil, err
@@ -132,20 +132,51 @@ func (c *regionCache) locateFirst(ctx context.Context, bo *Backoff, r KeyRange) 
 	if reg := c.cached(r.Start); reg != nil {
 		return reg, nil
 	}
-	var end []byte
-	if len(r.End) > 0 {
-		end = c.keys.encode(r.End)
-	}
 	// Of what cannot be had so, the first is asked for by itself, until there is an answer.
-	list, err := c.placement.ScanRegions(ctx, c.keys.encode(r.Start), end, regionsMax)
-	for _, found := range list {
-		if reg, invalid := c.keys.region(found.Region, found.Leader); err == nil && invalid == nil {
-			c.insert(reg)
-		}
+	if reg, err := c.lookUp(ctx, r.Start, func() (*Region, error) { return c.loadRange(ctx, r) }); reg != nil && err == nil {
+		return reg, nil
 	}
 	return c.locate(ctx, bo, r.Start)
 }
 
+// lookUp returns the cached region of key, or the result of load. The bounds of a missing region are unknown, so callers share a
+// request if their keys lie in the same gap of the cache. Each result divides that gap.
+func (c *regionCache) lookUp(ctx context.Context, key []byte, load func() (*Region, error)) (r *Region, err error) {
+	for err = errLookAgain; errors.Is(err, errLookAgain); {
+		var gap []byte
+		if r = c.floor(key); r != nil {
+			if gap = r.Range.End; r.Range.contains(key) {
+				return r, nil
+			}
+		}
+		r = nil
+		err = c.lookups.do(ctx, string(gap), func() (err error) {
+			r, err = load()
+			return err
+		})
+	}
+	return r, err
+}
+
+// loadRange caches the first regions of r. It returns the one of r's start, or nil.
+func (c *regionCache) loadRange(ctx context.Context, r KeyRange) (*Region, error) {
+	var end []byte
+	if len(r.End) > 0 {
+		end = c.keys.encode(r.End)
+	}
+	list, err := c.placement.ScanRegions(ctx, c.keys.encode(r.Start), end, regionsMax)
+	if err != nil {
+		return nil, err
+	}
+	for _, found := range list {
+		if reg, invalid := c.keys.region(found.Region, found.Leader); invalid == nil {
+			c.insert(reg)
+		}
+	}
+	return c.cached(r.Start), nil
+}
+
+// load caches and returns the region of key.
 func (c *regionCache) load(ctx context.Context, key []byte) (*Region, error) {
 	meta, leader, err := c.placement.Region(ctx, c.keys.encode(key))
 	if err != nil {
@@ -154,14 +185,26 @@ func (c *regionCache) load(ctx context.Context, key []byte) (*Region, error) {
 	if meta == nil {
 		return nil, errNoRegion
 	}
-	return c.keys.region(meta, leader)
+	r, err := c.keys.region(meta, leader)
+	if err == nil {
+		c.insert(r)
+	}
+	return r, err
 }
 
 func (c *regionCache) cached(key []byte) *Region {
+	if r := c.floor(key); r != nil && r.Range.contains(key) {
+		return r
+	}
+	return nil
+}
+
+// floor returns the last cached region that starts at or before key, or nil.
+func (c *regionCache) floor(key []byte) *Region {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	i := sort.Search(len(c.sorted), func(i int) bool { return bytes.Compare(c.sorted[i].Range.Start, key) > 0 })
-	if i == 0 || !c.sorted[i-1].Range.contains(key) {
+	if i == 0 {
 		return nil
 	}
 	return c.sorted[i-1]

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
@@ -14,13 +15,15 @@ import (
 )
 
 // router routes requests to regions, and retries with back-off after region errors and connection failures. A Client has one router
-// per key encoding. It is safe for concurrent use: its fields do not change, and the caches have their own locks.
+// per key encoding. It is safe for concurrent use: its fields are constant or atomic, and the caches have their own locks.
 type router struct {
 	opts     Options
 	stores   *stores
 	regions  *regionCache
 	metrics  *metrics
 	features *feature.Gate
+
+	sleepers, lockSleepers atomic.Int64 // see sleepersOf
 }
 
 // onRegionError updates the region cache after a region error, and backs off if the error calls for it. If it returns nil, the

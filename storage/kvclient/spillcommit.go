@@ -60,7 +60,7 @@ func (e *ending) finish() {
 		e.removeAll()
 		return
 	}
-	e.c.cleanUp(e.startTS, func(ctx context.Context) (err error) {
+	e.c.cleanUp(e.startTS, hugeTxn, func(ctx context.Context) (err error) {
 		defer e.removeAll()
 		for _, f := range e.later {
 			err = errors.Join(err, f(ctx))
@@ -190,6 +190,8 @@ func (e *ending) commitLocks(ctx context.Context, cm *committer, commitTS uint64
 		return ch.eachLock(ctx, e.c, nil, request)
 	})
 }
+
+func (*ending) mayHoldLocks(*committer) bool { return true }
 
 // rollbackLocks rolls back the primary and the secondary keys up to sent, and releases the pessimistic locks of the others.
 func (e *ending) rollbackLocks(ctx context.Context, cm *committer) error {

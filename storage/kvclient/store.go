@@ -2,6 +2,7 @@ package kvclient
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -84,6 +85,7 @@ type stores struct {
 	placement Placement
 	dialer    Dialer
 	isSlow    func(id uint64) bool
+	lookups   sharedLookups[uint64]
 
 	mu      sync.RWMutex
 	byID    map[uint64]Store
@@ -110,17 +112,34 @@ func newStores(p Placement, d Dialer) *stores {
 }
 
 func (s *stores) get(ctx context.Context, id uint64) (Store, error) {
-	s.mu.RLock()
-	st := s.byID[id]
-	s.mu.RUnlock()
-	if st != nil {
-		return st, nil
+	for {
+		s.mu.RLock()
+		st := s.byID[id]
+		s.mu.RUnlock()
+		if st != nil {
+			return st, nil
+		}
+		if st, err := s.connectOnce(ctx, id); !errors.Is(err, errLookAgain) {
+			return st, err
+		}
 	}
+}
+
+func (s *stores) connectOnce(ctx context.Context, id uint64) (st Store, err error) {
+	err = s.lookups.do(ctx, id, func() (err error) {
+		st, err = s.connect(ctx, id)
+		return err
+	})
+	return st, err
+}
+
+func (s *stores) connect(ctx context.Context, id uint64) (Store, error) {
 	meta, err := s.placement.Store(ctx, id)
 	if err != nil {
 		return nil, fmt.Errorf("find store %d: %w", id, err)
 	}
-	if st, err = s.dialer.Dial(ctx, meta.GetAddress()); err != nil {
+	st, err := s.dialer.Dial(ctx, meta.GetAddress())
+	if err != nil {
 		return nil, fmt.Errorf("dial store %d at %s: %w", id, meta.GetAddress(), err)
 	}
 	s.mu.Lock()

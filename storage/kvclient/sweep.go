@@ -34,7 +34,7 @@ func (r *resolver) sweep(ctx context.Context, bo *Backoff, region *Region, met *
 		return err
 	}
 	if startTS := met.LockVersion; next != nil && r.beginFinishing(startTS) {
-		r.c.cleanUp(startTS, func(ctx context.Context) error {
+		r.c.cleanUp(startTS, hugeTxn, func(ctx context.Context) error {
 			defer r.endFinishing(startTS)
 			return r.resolveExpired(ctx, r.c.newBackoff(r.c.opts.WriteBudget), now, KeyRange{Start: next, End: region.Range.End})
 		})
