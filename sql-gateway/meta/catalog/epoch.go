@@ -24,17 +24,31 @@ func (lm *leaseManager) AwaitEpoch(ctx context.Context) (*liveness.Epoch, error)
 	if lm.liveness == nil {
 		return nil, nil
 	}
-	for deadline := time.Now().Add(leaseWait); time.Now().Before(deadline); {
+	var timeout <-chan time.Time
+	for {
 		epoch, err := lm.liveness.Await(ctx)
 		if err != nil || lm.hasJoined(epoch) {
 			return epoch, err
 		}
-		lm.Wake()
-		if err := pause(ctx, membersPoll); err != nil {
-			return nil, err
+		renewed, first := lm.members.nextRenewal()
+		if lm.hasJoined(epoch) {
+			return epoch, nil
+		}
+		if first {
+			lm.Wake()
+		}
+		if timeout == nil {
+			timeout = time.After(leaseWait)
+		}
+		select {
+		case <-renewed:
+		case <-epoch.Context().Done():
+		case <-timeout:
+			return nil, errSchemaChanged
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
 		}
 	}
-	return nil, errSchemaChanged
 }
 
 func (lm *leaseManager) hasJoined(epoch *liveness.Epoch) bool {

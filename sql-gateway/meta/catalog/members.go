@@ -195,6 +195,16 @@ func (m *membership) ending() (l lease, renewed <-chan struct{}) {
 	return m.lease, m.renewed
 }
 
+// nextRenewal returns a channel that the next renewal closes. first is false if others wait for it already.
+func (m *membership) nextRenewal() (renewed <-chan struct{}, first bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if first = m.renewed == nil; first {
+		m.renewed = make(chan struct{})
+	}
+	return m.renewed, first
+}
+
 // set notes a lease that was asked for at a local time, or the end of all leases.
 func (m *membership) set(l lease, asked time.Time) {
 	m.mu.Lock()
