@@ -63,7 +63,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb duckdb-update duckdb-driver tpcds debian
+.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults overloads node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb duckdb-update duckdb-driver tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -142,6 +142,9 @@ kills: build ## 1,000 queries on three replicas while a store is killed every 10
 
 faults: build ## each fault of a node, with the table of performance.md (needs root and nftables); FAULTS=regexp selects some
 	$(BINARY) $(GO) test -count 1 -timeout 2h -v -run TestNodeFaults ./tests/process -args -node-faults '$(FAULTS)' -fault-time 10s
+
+overloads: build ## each load under each limit, with the table of overload.md (needs root and nftables); OVERLOADS=regexp selects some
+	$(BINARY) $(GO) test -count 1 -timeout 2h -v -run TestOverload ./tests/process -args -overloads '$(OVERLOADS)' -overload-time 10s
 
 node-tasks: build ## the operator's tasks for nodes in random order: make node-tasks TASKS=45 SEED=7
 	$(BINARY) $(GO) test -count 1 -timeout 4h -v -run TestNodeTasks ./tests/process -args \

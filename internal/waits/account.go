@@ -14,6 +14,8 @@ import (
 type Account struct {
 	// Clock returns the monotonic time since any fixed instant. It must be set before the first use.
 	Clock func() time.Duration
+	// OnBlocked, if set before the first use, brackets the periods with an open span of blockedStates. It must not use the account.
+	OnBlocked func(blocked bool)
 
 	mu        sync.Mutex // guards the fields below
 	statement uint32     // counts the calls of Begin
@@ -42,7 +44,8 @@ func (a *Account) Begin(now time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.statement++
-	a.open, a.openSet, a.times, a.charged = [States]int32{}, 0, Times{}, now
+	a.open, a.times, a.charged = [States]int32{}, Times{}, now
+	a.setOpen(0)
 	a.stores, a.lock, a.periodTime, a.queued = a.stores[:0], Lock{}, 0, false
 }
 
@@ -100,7 +103,7 @@ func (a *Account) enter(s State, store uint64) Span {
 		a.periodTime = 0
 	}
 	a.open[s]++
-	a.openSet |= 1 << s
+	a.setOpen(a.openSet | 1<<s)
 	if store != 0 {
 		a.stores = append(a.stores, store)
 	}
@@ -135,8 +138,18 @@ func (s Span) Leave() {
 	if s.state == a.greatestOpen() {
 		a.charge()
 	}
-	a.openSet &^= 1 << s.state
+	a.setOpen(a.openSet &^ (1 << s.state))
 	a.queued = a.queued && s.state != Store
+}
+
+// blockedStates are those whose end depends on a client or on another statement.
+const blockedStates = 1<<Client | 1<<Admission | 1<<MetadataLock | 1<<RowLock
+
+func (a *Account) setOpen(set uint16) {
+	if blocked := set&blockedStates != 0; blocked != (a.openSet&blockedStates != 0) && a.OnBlocked != nil {
+		a.OnBlocked(blocked)
+	}
+	a.openSet = set
 }
 
 func (a *Account) greatestOpen() State { return State(bits.Len16(a.openSet >> 1)) }

@@ -25,7 +25,7 @@ const (
 	Commit                 // includes the commit's requests to stores
 	Timestamp              // a request to the placement driver, for a timestamp or the location of a region
 	Backoff                // a pause before a retry
-	Admission              // the queue for memory, or the rate limit of a resource group
+	Admission              // the queue for a slot or for memory, or the rate limit of a resource group
 	MetadataLock
 	RowLock
 

@@ -58,8 +58,12 @@ type Statement struct {
 	Shape *history.Shape
 }
 
-// MemoryWaitState is the State in the process list of a statement that waits in the admission queue.
-const MemoryWaitState = "Waiting for memory"
+// The States in the process list of a statement that waits for admission.
+const (
+	MemoryWaitState = "Waiting for memory"
+	SlotWaitState   = "Waiting for a slot"
+	GroupWaitState  = "Waiting for resource group"
+)
 
 // statementContext is the context of a statement. If Done was never called, no goroutine needs the cancellation at the end of the
 // statement, and the next statement reuses the context. awaited is atomic because any goroutine may call Done.
@@ -228,29 +232,22 @@ func (p *Process) count(n int64) {
 	}
 }
 
-func (p *Process) setWaiting(state string) {
+func (p *Process) setWaiting(waits bool, state string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.waiting = state
+	if p.waiting = ""; waits {
+		p.waiting = state
+	}
 }
 
 // SetWaitingForLocks records whether the statement may be waiting for row locks.
-func (p *Process) SetWaitingForLocks(waits bool) {
-	if waits {
-		p.setWaiting(infoschema.LockingState)
-	} else {
-		p.setWaiting("")
-	}
-}
+func (p *Process) SetWaitingForLocks(waits bool) { p.setWaiting(waits, infoschema.LockingState) }
 
-// SetWaitingForMemory records whether the statement waits in the admission queue.
-func (p *Process) SetWaitingForMemory(waits bool) {
-	if waits {
-		p.setWaiting(MemoryWaitState)
-	} else {
-		p.setWaiting("")
-	}
-}
+// SetWaitingForMemory records whether the statement waits in a queue for memory.
+func (p *Process) SetWaitingForMemory(waits bool) { p.setWaiting(waits, MemoryWaitState) }
+
+// SetWaitingForSlot records whether the statement waits in the queue for slots.
+func (p *Process) SetWaitingForSlot(waits bool) { p.setWaiting(waits, SlotWaitState) }
 
 // SetDB records the current database.
 func (p *Process) SetDB(name string) {
@@ -280,6 +277,8 @@ func (p *Process) info(digests *insight.Recorder) infoschema.Process {
 	p.describeWaits(&out)
 	if p.waiting != "" {
 		out.State = p.waiting
+	} else if st.Memory != nil && p.Waits.Activity().State == waits.Admission {
+		out.State = GroupWaitState
 	}
 	return out
 }

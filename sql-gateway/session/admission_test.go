@@ -31,7 +31,7 @@ type admissionTest struct {
 	db     string
 }
 
-func newAdmissionTest(t *testing.T) *admissionTest {
+func newAdmissionTest(t *testing.T, prepare ...func(*Server)) *admissionTest {
 	db := open(t, "")
 	mustExec(t, db, "create table big (id int primary key, pad varchar(500))")
 	mustExec(t, db, "insert into big values (0, repeat('x', 500))")
@@ -43,7 +43,7 @@ func newAdmissionTest(t *testing.T) *admissionTest {
 	cleanup(t, func() { mustExec(t, db, "drop table big") })
 	cfg := serverOf(t).cfg
 	cfg.GatewayID, cfg.SlowLog.Path, cfg.Memory = t.Name(), "", a.memory
-	a.srv = startGateway(t, cfg)
+	a.srv = startGateway(t, cfg, prepare...)
 	return a
 }
 

@@ -30,7 +30,8 @@ func (e *execution) begin() error {
 		if err := txn.CheckWrite(); err != nil {
 			return err
 		}
-		if e.reads.Mode = transaction.Optimistic; e.attempt > 1 || e.m.locksFirst { // autocommit DML that has met a conflict, or must not
+		e.reads.Mode = transaction.Optimistic
+		if e.attempt > 1 || e.m.locksFirst || e.rerunnable && e.isContended() { // autocommit DML that has met a conflict, or would
 			e.reads.Mode = transaction.Pessimistic
 		}
 		return e.open()

@@ -100,9 +100,12 @@ func inspect(s *sqlserver.Server, cfg sqlserver.Config) *Server {
 	return &Server{Server: s, cfg: cfg, gw: s.Gateway(), catalog: s.Catalog(), client: cfg.Client}
 }
 
-func startGateway(t testing.TB, cfg sqlserver.Config) *Server {
+func startGateway(t testing.TB, cfg sqlserver.Config, prepare ...func(*Server)) *Server {
 	t.Helper()
 	s := newServer(t, cfg)
+	for _, f := range prepare {
+		f(s)
+	}
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(context.Background()) }()
 	cleanup(t, func() { require.NoError(t, errors.Join(s.Close(), <-served)) })

@@ -171,6 +171,8 @@ func (s *Session) finish(ctx context.Context, st *statement, m *measurement, err
 	s.cachedPlan, s.boundPlan, s.programs.lasting = m.cached, m.outline != nil, nil
 	s.endGoverned(m)
 	s.record(ctx, st, m, err)
+	s.admitted.ReleaseSlot()
+	s.queuedFor = 0
 	if _, commit := st.node.(*ast.CommitStmt); commit && err == nil { // its secondary keys use the client's context
 		s.process.KeepContext()
 	}

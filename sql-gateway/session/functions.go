@@ -166,8 +166,8 @@ func (f functions) Call(name string, args []datum.Datum) (datum.Datum, error) {
 		rules := f.e.s.accountContext(f.e.now).Rules
 		return datum.NewInt64(rules.Strength(f.e.s.account.User, textOf(args[0]))), nil
 	case "sleep":
-		f.e.admission.setPaused(true)
-		defer f.e.admission.setPaused(false)
+		f.e.setBlocked(true)
+		defer f.e.setBlocked(false)
 		return sleep(f.e.ctx, args[0])
 	default:
 		return f.userLock(name, args)

@@ -74,6 +74,8 @@ type Gateway struct {
 	Spill     *spill.Dir           // nil if statements cannot spill
 	Scheduler *scheduler.Scheduler // nil if statements run serially
 	Admission *admission.Queue
+	Slots     *admission.Slots
+	Packets   *admission.Packets
 	Governor  *resourcegroup.Governor
 	Watches   *resourcegroup.Watches
 	Quotas    connections.Quotas
@@ -103,6 +105,7 @@ type Gateway struct {
 	descriptions sharedCache[*description] // of prepared statements
 	imports      importinto.Jobs
 	queries      atomic.Uint64
+	contention   contention
 }
 
 // Compatibility returns the mode of new sessions.

@@ -63,7 +63,7 @@ func (e *execution) lockRows(intent transaction.Intent, lock record.Lock, q *exe
 	*st = transaction.Statement{
 		Txn: e.txn, Access: e.reads.Access, Lock: lock, UndoTo: undoTo, Inner: e.s.txn.Inner(), Rerunnable: e.rerunnable,
 		Sources: e.sources(intent), Session: e, IntentWait: record.ExclusiveLock(e.s.vars).Wait,
-		SemiConsistent: e.isSemiConsistent(),
+		SemiConsistent: e.isSemiConsistent(), Contended: e.isContended(),
 	}
 	if st.Intent = intent; q != nil {
 		if st.Query = q; q.SkipsLocked {
@@ -123,7 +123,7 @@ func (e *execution) InsertsOnly() bool {
 // SetWaiting implements transaction.Session: the process list shows it.
 func (e *execution) SetWaiting(waits bool) {
 	e.s.process.SetWaitingForLocks(waits)
-	e.admission.setPaused(waits)
+	e.setBlocked(waits)
 }
 
 // beginLocking opens the transaction of a plan that locks rows. A statement by itself holds its locks for as long as it runs.

@@ -87,7 +87,7 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	}
 	out := insight.Statement{
 		Type: st.label(), Text: st.text, Digest: st.digest, DB: s.db, User: s.user(), Host: s.addr, Connection: s.id, StartTS: m.startTS,
-		Begin: m.begin.Add(-st.parseTime), Waits: s.waitTimes(st), Parse: st.parseTime, Compile: m.compile,
+		Begin: m.begin.Add(-st.parseTime - s.queuedFor), Waits: s.waitTimes(st), Parse: st.parseTime, Compile: m.compile,
 		Stores: m.tally.Stores(), MemoryMax: m.memory.Load().Peak(), Rows: m.rows, Affected: m.affected, Examined: m.tally.Examined(),
 		Prepared: st.prepared, FullScan: m.fullScan, Sorted: m.sorted.Load(),
 	}

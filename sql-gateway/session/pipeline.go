@@ -42,6 +42,9 @@ func (s *Session) Query(ctx context.Context, text string, w *wire.Writer) error 
 
 // queryOne executes a text that contains one statement.
 func (s *Session) queryOne(ctx context.Context, text string, w *wire.Writer) error {
+	if err := s.admitText(ctx, text); err != nil {
+		return err
+	}
 	st, err := s.parse(text)
 	switch {
 	case err != nil:
@@ -60,6 +63,7 @@ func (s *Session) queryOne(ctx context.Context, text string, w *wire.Writer) err
 //
 //	parse      turn text into statements, or bind the parameters of a prepared statement
 //	authorize  classify the statement and check the user's privileges
+//	slot       wait while the gateway is overloaded
 //	begin      choose the transaction and the read timestamp
 //	plan       build a plan, or reuse one from the plan cache
 //	run        open the operators of a query, or apply a change
@@ -94,6 +98,9 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 
 // runAttempts runs a statement until it succeeds or fails permanently. It calls before at the start of each attempt.
 func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement, w *wire.Writer, before func()) error {
+	if err := s.admit(ctx, st); err != nil {
+		return err
+	}
 	ctx = s.withLogging(ctx)
 	outermost := s.beginAdmission(st, m)
 	if outermost {
@@ -128,6 +135,7 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 			again, err = e.retryWithMemory(err)
 		}
 		if !again {
+			e.recordContention()
 			return err
 		}
 		if err := e.resetForRetry(); err != nil {
@@ -144,6 +152,8 @@ func (e *execution) runAttempt() error {
 	}
 	e.admission.setPaused(true) // a commit may wait for locks
 	defer e.admission.setPaused(false)
+	e.s.admitted.SetCommitting(true)
+	defer e.s.admitted.SetCommitting(false)
 	return e.commitAndReply(res)
 }
 

@@ -49,6 +49,9 @@ var _ wire.Statement = (*prepared)(nil)
 
 // Prepare implements wire.Session.
 func (s *Session) Prepare(ctx context.Context, text string) (wire.Statement, error) {
+	if err := s.admitText(ctx, text); err != nil {
+		return nil, err
+	}
 	var p *prepared
 	err := executor.Guarded(func() (err error) {
 		p, err = s.prepare(ctx, s.fromClient(text))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/cluster/liveness"
 	"github.com/scree-db/scree/sql-gateway/connections"
+	"github.com/scree-db/scree/sql-gateway/exec/admission"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/kv/tablelock"
@@ -68,6 +69,9 @@ type Session struct {
 	process connections.Process
 	// admission belongs to the outermost query or DML statement that is running, or is nil.
 	admission *admissionState
+	// admitted has the slot and the packet memory. queuedFor is how long the next statement has waited for them before it was parsed.
+	admitted  admission.Connection
+	queuedFor time.Duration
 
 	// showsColumn is seesColumn as a function value. lastContext belongs to errFunc, and lastChecker to checker.
 	showsColumn func(db, table, column string) bool
@@ -120,6 +124,10 @@ func newSession(gw *Gateway, txns *transaction.Gateway, c *wire.Conn) *Session {
 	s.instanceLock = tablelock.Instance{Catalog: gw.Catalog, Conn: s.id}
 	s.initIdentity()
 	s.setDefaults()
+	if c != nil && !s.isPeer() { // the server's own sessions are few
+		s.admitted.Init(gw.Slots, gw.Packets)
+		s.process.Waits.OnBlocked = s.admitted.SetBlocked
+	}
 	gw.Connections.Register(&s.process, c, s.txn.StartTS)
 	return s
 }
@@ -262,6 +270,7 @@ func (s *Session) MaxPacket() int { return int(s.vars.At(sysvar.MaxAllowedPacket
 
 // Close implements wire.Session.
 func (s *Session) Close() {
+	s.EndCommand()
 	s.txn.Rollback()
 	s.dropTemporary()
 	s.releaseUserLocks()

@@ -54,6 +54,9 @@ func (f functions) CallStored(name string, args []datum.Datum, types []*tipb.Fie
 	if err != nil {
 		return datum.Datum{}, nil, err
 	}
+	if err := s.acquireSlot(ctx); err != nil { // a statement without tables may have none
+		return datum.Datum{}, nil, err
+	}
 	if len(args) != len(p.Params) {
 		return datum.Datum{}, nil, mysql.NewErr(mysql.ErrSpWrongNoOfArgs, r.Kind, r.DB+"."+r.Name, len(p.Params), len(args))
 	}

@@ -20,8 +20,8 @@ import (
 func (f functions) userLock(name string, args []datum.Datum) (datum.Datum, error) {
 	s, ctx := f.e.s, f.e.ctx
 	f.e.admission.markIrreversible()
-	f.e.admission.setPaused(true)
-	defer f.e.admission.setPaused(false)
+	f.e.setBlocked(true)
+	defer f.e.setBlocked(false)
 	if err := s.txn.LockIntents(ctx); err != nil { // the next holder expects to wait for the transaction's rows
 		return datum.Datum{}, err
 	}

@@ -11,10 +11,11 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 )
 
-// waitTimes returns the times of the running statement, including the parsing before its start.
+// waitTimes returns the times of the running statement, including the queueing and parsing before its start.
 func (s *Session) waitTimes(st *statement) waits.Times {
 	times := s.process.Waits.Times()
 	times[waits.Planning] += st.parseTime
+	times[waits.Admission] += s.queuedFor
 	return times
 }
 

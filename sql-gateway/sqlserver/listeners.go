@@ -22,13 +22,16 @@ type listeners struct {
 // acceptPause is the delay after a failed accept, so that running out of file descriptors does not cause a busy loop.
 const acceptPause = 10 * time.Millisecond
 
-// serve passes new connections to handle, and returns when the main listener is closed.
-func (l *listeners) serve(tasks *taskgroup.Group, handle func(net.Conn)) {
+// serve passes new connections to handle, and returns when the main listener is closed. That listener waits for pause after each.
+func (l *listeners) serve(tasks *taskgroup.Group, handle func(net.Conn), pause func() time.Duration) {
 	if l.socket != nil {
 		local := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} // Unix socket clients have no address
 		tasks.Go(func() { l.accept(l.socket, func(nc net.Conn) { handle(&relayedConn{nc, local}) }) })
 	}
-	l.accept(l.main, handle)
+	l.accept(l.main, func(nc net.Conn) {
+		handle(nc)
+		time.Sleep(pause())
+	})
 }
 
 func (l *listeners) accept(from net.Listener, handle func(net.Conn)) {

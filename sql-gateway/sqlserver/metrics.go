@@ -20,6 +20,12 @@ var (
 		"Number of times that a statement was queued again because others held the memory that it needed.", nil, nil)
 	timeoutsDesc = prometheus.NewDesc("scree_query_memory_timeouts_total",
 		"Number of statements that failed after waiting for memory for scree_memory_wait_timeout.", nil, nil)
+	slotsDesc = prometheus.NewDesc("scree_admission_slots",
+		"Number of slots for statements that are held, and their current limit.", []string{"type"}, nil)
+	admissionDesc = prometheus.NewDesc("scree_admission_waiting_statements",
+		"Number of statements that are waiting for a slot, or for the memory of their packet.", []string{"resource"}, nil)
+	admissionWaitDesc = prometheus.NewDesc("scree_admission_wait_seconds_total",
+		"Time that statements have waited for a slot, or for the memory of their packet.", []string{"resource"}, nil)
 	uptimeDesc = prometheus.NewDesc("scree_gateway_start_time_seconds",
 		"Start time of the gateway in seconds since the Unix epoch.", nil, nil)
 	restorableDesc = prometheus.NewDesc("scree_backup_restorable_time_seconds",
@@ -39,7 +45,7 @@ func (s *Server) Describe(ch chan<- *prometheus.Desc) {
 	s.gw.Insight.Describe(ch)
 	for _, d := range []*prometheus.Desc{
 		connectionsDesc, runningDesc, memoryDesc, queueDesc, waitedDesc, retriesDesc, timeoutsDesc, uptimeDesc,
-		restorableDesc, logIntervalDesc, backupFailingDesc,
+		slotsDesc, admissionDesc, admissionWaitDesc, restorableDesc, logIntervalDesc, backupFailingDesc,
 	} {
 		ch <- d
 	}
@@ -62,6 +68,13 @@ func (s *Server) Collect(ch chan<- prometheus.Metric) {
 	ch <- prometheus.MustNewConstMetric(waitedDesc, prometheus.CounterValue, queue.Waited.Seconds())
 	ch <- prometheus.MustNewConstMetric(retriesDesc, prometheus.CounterValue, float64(queue.Retries))
 	ch <- prometheus.MustNewConstMetric(timeoutsDesc, prometheus.CounterValue, float64(queue.Timeouts))
+	slots, packets := s.gw.Slots.Stats(), s.gw.Packets.Stats()
+	gauge(slotsDesc, float64(slots.Held), "held")
+	gauge(slotsDesc, float64(slots.Limit), "limit")
+	gauge(admissionDesc, float64(slots.Waiting), "slot")
+	gauge(admissionDesc, float64(packets.Waiting), "packet")
+	ch <- prometheus.MustNewConstMetric(admissionWaitDesc, prometheus.CounterValue, slots.Waited.Seconds(), "slot")
+	ch <- prometheus.MustNewConstMetric(admissionWaitDesc, prometheus.CounterValue, packets.Waited.Seconds(), "packet")
 	gauge(uptimeDesc, float64(s.gw.Started.Unix()))
 	for _, schedule := range s.jobs.BackupSchedules() {
 		failing := 0.0

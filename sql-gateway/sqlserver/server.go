@@ -11,12 +11,14 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"runtime"
 	"sync"
 	"time"
 
 	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/internal/taskgroup"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
@@ -122,6 +124,7 @@ func newGateway(cfg Config) (*session.Gateway, error) {
 		Client: cfg.Client, Views: session.NewViewRegistry(),
 		Scheduler: cmp.Or(cfg.Scheduler, scheduler.New(scheduler.Options{})),
 		Memory:    cfg.Memory, Spill: cfg.Spill, Modules: cfg.Modules, Admission: admission.NewQueue(cfg.Memory),
+		Slots: admission.NewSlots(runtime.GOMAXPROCS(0), overload.Measure), Packets: admission.NewPackets(cfg.Memory),
 		Governor:    resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: log}),
 		Connections: connections.NewRegistry(recorder, log), Insight: recorder, Audit: cfg.Audit,
 		Peers: &peers.Cluster{Clock: cfg.Clock}, Etcd: cfg.Etcd, Cluster: cfg.Cluster, Instances: cfg.Instances,
@@ -213,7 +216,7 @@ func (s *Server) Serve(ctx context.Context) error {
 	s.jobs.Start()
 	s.startRecording()
 	defer context.AfterFunc(ctx, func() { _ = s.listeners.close() })() // Close reports its error
-	s.listeners.serve(s.gw.Tasks, func(nc net.Conn) { s.serveConn(nc, false, nil) })
+	s.listeners.serve(s.gw.Tasks, func(nc net.Conn) { s.serveConn(nc, false, nil) }, s.gw.Slots.AcceptPause)
 	return nil
 }
 

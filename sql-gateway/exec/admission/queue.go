@@ -1,15 +1,3 @@
-// Package admission queues the statements of a gateway that need much memory, so that those that fit one after the other succeed.
-//
-// A statement needs a reservation before it reads much. Reservations are granted in the order of arrival, while their sum and the
-// memory in use are within the limit. A reservation is an estimate and no bound: the memory accounts of package executor still
-// decide about each allocation. A statement that they refuse because of others releases all its memory and asks for a larger
-// reservation, up to the whole limit, with which it runs alone.
-//
-// The queue cannot deadlock:
-//
-//   - A statement with a reservation never waits for memory, and neither do its requests to the stores.
-//   - A statement that waits for anything outside, such as a lock or its client, loses its reservation after pauseMax.
-//   - If there is no reservation, the first statement is admitted however much memory is in use.
 package admission
 
 import (
@@ -34,12 +22,21 @@ const (
 	recheckInterval = 50 * time.Millisecond
 )
 
-// Queue grants reservations of memory. It is safe for concurrent use.
+// Queue grants reservations of memory, so that statements that fit one after the other succeed. It is safe for concurrent use.
+//
+// A statement needs a reservation before it reads much. Reservations are granted in the order of arrival, while their sum and the
+// memory in use are within the limit. A reservation is an estimate and no bound: the memory accounts of package executor still
+// decide about each allocation. A statement that they refuse because of others releases all its memory and asks for a larger
+// reservation, up to the whole limit, with which it runs alone.
+//
+// A statement with a reservation never waits for memory, and neither do its requests to the stores. If there is no reservation, the
+// first statement is admitted however much memory is in use, unless it is patient.
 type Queue struct {
-	memory Memory
+	memory  Memory
+	sizeMin int64 // of a reservation, if the limit allows it
 
 	mu       sync.Mutex // guards the fields below, and those of all tickets
-	waiting  []*Ticket  // by arrival
+	waiting  []*Ticket  // the patient ones last, and otherwise by arrival
 	arrivals uint64
 	reserved int64
 	// unreserved counts the large statements that run without a reservation.
@@ -60,8 +57,13 @@ type Stats struct {
 	Retries, Timeouts uint64
 }
 
+// Plus returns the statistics of two queues together.
+func (s Stats) Plus(o Stats) Stats {
+	return Stats{s.Waiting + o.Waiting, s.Admitted + o.Admitted, s.Waited + o.Waited, s.Retries + o.Retries, s.Timeouts + o.Timeouts}
+}
+
 // NewQueue returns a queue for statements that share memory.
-func NewQueue(memory Memory) *Queue { return &Queue{memory: memory} }
+func NewQueue(memory Memory) *Queue { return &Queue{memory: memory, sizeMin: firstReservation} }
 
 // Stats returns the current statistics.
 func (q *Queue) Stats() Stats {
@@ -76,7 +78,7 @@ func (q *Queue) enqueue(t *Ticket) {
 		q.arrivals++
 		t.arrival = q.arrivals
 	}
-	at, _ := slices.BinarySearchFunc(q.waiting, t, func(a, b *Ticket) int { return cmp.Compare(a.arrival, b.arrival) })
+	at, _ := slices.BinarySearchFunc(q.waiting, t, func(a, b *Ticket) int { return cmp.Compare(a.position(), b.position()) })
 	q.waiting = slices.Insert(q.waiting, at, t)
 	t.state, t.since, t.decided = queued, time.Now(), make(chan struct{})
 	q.stats.Waiting++
@@ -104,8 +106,8 @@ func (q *Queue) dispatch() {
 	limit := q.memory.Limit()
 	for len(q.waiting) > 0 {
 		t := q.waiting[0]
-		size := min(max(t.size, min(firstReservation, limit/concurrencyMin)), limit)
-		if limit > 0 && q.stats.Admitted > 0 && max(q.reserved, q.memory.Used())+size > limit {
+		size := min(max(t.size, min(q.sizeMin, limit/concurrencyMin)), limit)
+		if limit > 0 && (q.stats.Admitted > 0 || t.patient) && max(q.reserved, q.memory.Used())+size > limit {
 			q.scheduleRecheck()
 			return
 		}

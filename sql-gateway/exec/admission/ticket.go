@@ -45,6 +45,8 @@ type Ticket struct {
 	since    time.Time     // the start of the current wait
 	decided  chan struct{} // closed at the end of the current wait
 	backoff  time.Duration
+	// patient is set if no other statement can be waiting for this one. It may then wait for the memory of paused statements.
+	patient bool
 
 	unreserved bool   // it counts in Queue.unreserved
 	changes    uint64 // Queue.changes at its admission
@@ -57,6 +59,14 @@ type Ticket struct {
 
 // Init prepares t for a statement that waits for at most limit, in all.
 func (t *Ticket) Init(q *Queue, limit time.Duration) { t.queue, t.limit, t.patience = q, limit, limit }
+
+// position orders the tickets that wait.
+func (t *Ticket) position() uint64 {
+	if t.patient {
+		return t.arrival | 1<<63
+	}
+	return t.arrival
+}
 
 // Wait returns when the statement may use much memory, and at once in later calls. If it must wait, it calls notify before and
 // after. It fails with the cause of ctx, or with MySQL error 8175 at the time limit.
@@ -85,9 +95,9 @@ func (t *Ticket) Wait(ctx context.Context, notify func(waits bool)) error {
 
 // block releases the queue's mutex until done is closed, d has passed or ctx ends.
 func (t *Ticket) block(ctx context.Context, done <-chan struct{}, d time.Duration, notify func(waits bool)) error {
-	defer waits.Enter(ctx, waits.Admission).Leave()
 	t.queue.mu.Unlock()
 	defer t.queue.mu.Lock()
+	defer waits.Enter(ctx, waits.Admission).Leave()
 	notify(true)
 	defer notify(false)
 	timer := time.NewTimer(d)

@@ -47,7 +47,7 @@ func (r *Reader) collect(ctx context.Context, req *exec.ReadRequest, mayTrack bo
 	case mayTrack && req.Scanned <= trackedRowsMax && (search.KeepsRows() || req.StopsEarly && passesRows(req.DAG)) &&
 		!limitsGroups(req.DAG):
 		return search, nil
-	case req.Scanned > largeReadRows:
+	case req.Scanned > largeReadRows || search.IsContended():
 		return nil, search.LockFirst(ctx, req.Ranges)
 	default:
 		return nil, search.AddRanges(ctx, req.Ranges...)

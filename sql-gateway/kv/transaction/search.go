@@ -191,6 +191,9 @@ func (t *TableSearch) PassesLocked() bool { return t.passesLocked }
 // COMMITTED.
 func (t *TableSearch) KeepsRows() bool { return t.lasting && t.s.how == awaitRanges }
 
+// IsContended reports whether even a short read should use LockFirst.
+func (t *TableSearch) IsContended() bool { return t.s.st.Contended }
+
 // LockFirst locks ranges before they are read, so that a long statement does not learn of a conflict when its work is done.
 func (t *TableSearch) LockFirst(ctx context.Context, ranges []kvclient.KeyRange) error {
 	s := t.s

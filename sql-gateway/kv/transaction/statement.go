@@ -48,6 +48,8 @@ type Statement struct {
 	SemiConsistent bool
 	// Provisional is set by the attempt of a locking read if InnoDB might not have taken the snapshot; see provisional.go.
 	Provisional bool
+	// Contended is set if others probably hold or change the statement's ranges. Run sets Restarted if it repeats an attempt.
+	Contended, Restarted bool
 	Session
 
 	// Search is set while Run runs a statement with range locks.
@@ -113,6 +115,7 @@ func (s *Statement) Run(ctx context.Context, try func() (record.Keys, error)) er
 		if !early && (p.lock == LockAtCommit || !outdated || attempt >= maxAttempts) {
 			return err
 		}
+		s.Restarted = true
 		s.Txn.RollbackTo(s.UndoTo)
 		s.ForgetReads(reads)
 		if err := s.Restart(early); err != nil { // the next snapshot must follow all locks

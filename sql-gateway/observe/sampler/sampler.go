@@ -21,6 +21,9 @@ import (
 // interval is shorter than the default threshold of the slow log, so that its entries name their blockers.
 const interval = 200 * time.Millisecond
 
+// sessionsMax bounds the sessions that are sampled in an interval, on average. Sampling must not add to an overload.
+const sessionsMax = 250
+
 // Sampler belongs to the goroutine that calls Run.
 type Sampler struct {
 	History     *history.Recorder
@@ -29,6 +32,8 @@ type Sampler struct {
 	Client      *kvclient.Client
 	Catalog     *catalog.Catalog
 	Peers       *peers.Cluster
+	// Queued returns the numbers of statements that wait for a slot, and for memory.
+	Queued func() (slot, memory int)
 	// Redacts reports whether the keys of rows must not be recorded.
 	Redacts func() bool
 	Now     func() time.Time
@@ -43,6 +48,8 @@ type Sampler struct {
 	longest  time.Duration // of the statements that were seen since
 	// longestBefore is its previous value. A statement may have ended without another sample.
 	longestBefore time.Duration
+
+	slotQueue, memoryQueue queueWatch
 }
 
 // Run samples until ctx ends. Each sample stands for the time since the previous one.
@@ -54,8 +61,11 @@ func (s *Sampler) Run(ctx context.Context) {
 	s.measured = last
 	clock.Every(ctx, interval, func() {
 		now := s.Now()
-		s.sample(ctx, now, now.Sub(last))
-		if last = now; now.Sub(s.measured) >= time.Second {
+		if _, running := s.Connections.Load(); now.Sub(last) >= interval*time.Duration(running/sessionsMax) {
+			s.sample(ctx, now, now.Sub(last))
+			last = now
+		}
+		if now.Sub(s.measured) >= time.Second {
 			s.measure(now)
 		}
 	})
@@ -92,6 +102,9 @@ func (s *Sampler) measure(now time.Time) {
 	h.Metric(history.ErrorRate, float64(done.Errors)/seconds)
 	h.Metric(history.Connections, float64(connected))
 	h.Metric(history.Running, float64(running))
+	slot, memory := s.Queued()
+	s.slotQueue.observe(h, now, slot, "for a slot: it has more work than its CPUs or the stores can do")
+	s.memoryQueue.observe(h, now, memory, "for memory")
 	longest := max(s.longest, done.Quantile(1)/2) // the lower bound of the last bucket
 	quantile := func(q float64) float64 {         // the buckets are wider than the sampling interval
 		return min(done.Quantile(q), max(longest, s.longestBefore)+interval).Seconds()

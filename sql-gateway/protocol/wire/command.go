@@ -19,7 +19,7 @@ func (c *Conn) commands(ctx context.Context) error {
 	c.net.gone = func() { cancel(errClientGone) }
 	c.net.free = func() bool { return !c.inTransaction() }
 	for {
-		b, err := c.nextCommand()
+		b, refusal, err := c.nextCommand(ctx)
 		if errors.Is(err, errDismissed) {
 			return c.dismiss()
 		}
@@ -30,8 +30,8 @@ func (c *Conn) commands(ctx context.Context) error {
 			return c.protocolError(errMalformed)
 		}
 		c.net.startWatch()
-		err = c.answer(ctx, b[0], b[1:])
-		if err == nil {
+		err = c.answer(ctx, b[0], b[1:], refusal)
+		if c.session.EndCommand(); err == nil {
 			c.relayStatus()
 			err = c.io.flush()
 		}
@@ -45,7 +45,9 @@ func (c *Conn) commands(ctx context.Context) error {
 	}
 }
 
-func (c *Conn) nextCommand() ([]byte, error) {
+// nextCommand reads a command. A large one stays in the network's buffers until the session has memory for it. If the session refuses
+// it, only its first byte is returned.
+func (c *Conn) nextCommand(ctx context.Context) (b []byte, refusal, err error) {
 	c.io.release()
 	c.io.resetSequence()
 	c.io.limit = c.session.MaxPacket()
@@ -53,11 +55,23 @@ func (c *Conn) nextCommand() ([]byte, error) {
 	if z, ok := c.io.w.(*compressed); ok {
 		z.seq = 0
 	}
-	b, err := c.io.read()
+	size, err := c.io.readHeader()
 	if err != nil {
-		return nil, c.protocolError(err)
+		return nil, nil, c.protocolError(err)
 	}
-	return b, nil
+	keep := c.io.limit
+	if size >= readBufferSize && size <= keep {
+		if refusal = c.session.ReserveCommand(ctx, size, false); refusal != nil {
+			keep = 1
+		}
+	}
+	if b, err = c.io.readRest(size, keep); err != nil {
+		return nil, nil, c.protocolError(err)
+	}
+	if len(b) >= readBufferSize {
+		refusal = c.session.ReserveCommand(ctx, len(b), true)
+	}
+	return b, refusal, nil
 }
 
 func (c *Conn) inTransaction() bool { return c.session.Status()&mysql.ServerStatusInTrans != 0 }
@@ -81,8 +95,13 @@ var ErrNoAnswer = errors.New("the connection ends without an answer")
 
 // answer runs a command. What the session or a decoder complains of goes to the client; an error of answer itself
 // is one of the stream.
-func (c *Conn) answer(ctx context.Context, command byte, arg []byte) error {
-	err := c.guarded(ctx, command, arg)
+func (c *Conn) answer(ctx context.Context, command byte, arg []byte, refusal error) error {
+	err := refusal
+	if err == nil {
+		err = c.guarded(ctx, command, arg)
+	} else if command == mysql.ComStmtSendLongData { // it has no answer, and its statement must not run without it
+		err = errors.Join(ErrNoAnswer, err)
+	}
 	broken, isBroken := errors.AsType[*streamError](err)
 	switch {
 	case err == nil:

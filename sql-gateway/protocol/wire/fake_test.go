@@ -234,7 +234,19 @@ func (s *fakeSession) Status() uint16 {
 	}
 	return mysql.ServerStatusAutocommit
 }
-func (s *fakeSession) Timeouts() Timeouts       { return s.srv.timeouts }
+func (s *fakeSession) Timeouts() Timeouts { return s.srv.timeouts }
+func (s *fakeSession) EndCommand()        {}
+
+// refusedCommand is a size from which the session has no memory for a command, within a kilobyte.
+const refusedCommand = 777 << 10
+
+func (s *fakeSession) ReserveCommand(_ context.Context, bytes int, _ bool) error {
+	if bytes>>10 == refusedCommand>>10 {
+		return mysql.NewErr(mysql.ErrOutofMemory, bytes)
+	}
+	return nil
+}
+
 func (s *fakeSession) MaxPacket() int           { return 64 << 20 }
 func (s *fakeSession) VectorsAsText() bool      { return false }
 func (s *fakeSession) ResultCollation() uint16  { return s.srv.collation }

@@ -14,6 +14,8 @@ const (
 	flushSize     = 64 << 10
 	readChunk     = 64 << 10
 	keepInputSize = 1 << 20
+	// readBufferSize is also the size from which a command needs Session.ReserveCommand.
+	readBufferSize = 16 << 10
 	// idleBufferMax is the largest buffer that a connection retains between commands.
 	idleBufferMax = 8 << 10
 )
@@ -53,29 +55,41 @@ type packets struct {
 }
 
 func newPackets(rw io.ReadWriter, limit int) *packets {
-	return &packets{r: bufio.NewReaderSize(rw, 16<<10), w: rw, limit: limit}
+	return &packets{r: bufio.NewReaderSize(rw, readBufferSize), w: rw, limit: limit}
 }
 
 // read returns the payload of the next logical packet, valid until the next read. Memory grows with what has really
 // arrived, never with what a header promises.
 func (p *packets) read() ([]byte, error) {
+	size, err := p.readHeader()
+	if err != nil {
+		return nil, err
+	}
+	return p.readRest(size, p.limit)
+}
+
+// readRest is read after the first header. It returns only the first keep bytes.
+func (p *packets) readRest(size, keep int) (_ []byte, err error) {
 	if cap(p.in) > keepInputSize {
 		p.in = nil
 	}
 	p.in = p.in[:0]
-	for {
-		size, err := p.readHeader()
-		if err != nil {
-			return nil, err
-		}
-		if len(p.in)+size > p.limit {
+	for total := size; ; total += size {
+		if total > p.limit {
 			return nil, fmt.Errorf("%w: more than %d bytes", errTooLarge, p.limit)
 		}
-		if err := p.readPayload(size); err != nil {
+		kept := min(size, keep-len(p.in))
+		if p.in, err = readBounded(p.r, p.in, kept); err != nil {
 			return nil, err
+		}
+		if _, err := p.r.Discard(size - kept); err != nil {
+			return nil, unexpected(err)
 		}
 		if size < maxPayload {
 			return p.in, nil
+		}
+		if size, err = p.readHeader(); err != nil {
+			return nil, err
 		}
 	}
 }
@@ -90,11 +104,6 @@ func (p *packets) readHeader() (int, error) {
 	}
 	p.seq = h[3] + 1
 	return int(h[0]) | int(h[1])<<8 | int(h[2])<<16, nil
-}
-
-func (p *packets) readPayload(size int) (err error) {
-	p.in, err = readBounded(p.r, p.in, size)
-	return err
 }
 
 func unexpected(err error) error {

@@ -1,0 +1,12 @@
+// Package admission makes the statements of a gateway wait while it lacks the resources for them. A statement passes three queues:
+//
+//	queue    limits                                            applies to
+//	Packets  the memory of commands, and of what they become   large commands, before they are read
+//	Slots    the number of running statements                  statements that read or write rows, and commits
+//	Queue    the memory of operators                           statements that read much
+//
+// A Connection holds what one session has of the first two, and a Ticket what one statement has of the third.
+//
+// The queues cannot deadlock. A statement that waits for a lock, for its client or in a queue gives up its slot at once. It loses its
+// reservations of memory after pauseMax, and whoever holds a lock is then admitted however much memory is in use.
+package admission

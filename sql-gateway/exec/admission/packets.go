@@ -1,0 +1,79 @@
+package admission
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// packetExpansion is the memory of a statement as a multiple of its packet: the text, its syntax tree or rows, the transaction's
+	// buffer, and the requests and log entries of the commit.
+	packetExpansion = 16
+	// hugePacket is the size from which packets use the second queue.
+	hugePacket = 256 << 10
+)
+
+// Packets limits the memory of large commands to about that of all operators. It is safe for concurrent use.
+//
+// Huge packets have three quarters of it and a queue of their own, so that they do not hold up the others. A packet is charged from
+// its complete arrival until the end of its command, also after its reservation has lapsed.
+type Packets struct{ queues [2]*Queue }
+
+// packetMemory is the Memory of one queue of Packets.
+type packetMemory struct {
+	of       Memory
+	quarters int64
+	charged  atomic.Int64
+}
+
+func (m *packetMemory) Limit() int64 { return m.of.Limit() / 4 * m.quarters }
+func (m *packetMemory) Used() int64  { return m.charged.Load() }
+
+// NewPackets returns the queues of a gateway whose operators share memory.
+func NewPackets(memory Memory) *Packets {
+	return &Packets{[2]*Queue{{memory: &packetMemory{of: memory, quarters: 1}}, {memory: &packetMemory{of: memory, quarters: 3}}}}
+}
+
+// Stats returns the current statistics.
+func (p *Packets) Stats() Stats { return p.queues[0].Stats().Plus(p.queues[1].Stats()) }
+
+// packet is the reservation of one command.
+type packet struct {
+	Ticket
+	bytes   int   // for which it has reserved
+	charged int64 // to the queue's memory
+}
+
+// reserve waits for the memory of a packet. Only an urgent one is admitted beyond the limit; see Ticket.patient.
+func (p *Packets) reserve(ctx context.Context, bytes int, urgent bool, limit time.Duration, notify func(bool)) (*packet, error) {
+	q := p.queues[0]
+	if bytes >= hugePacket {
+		q = p.queues[1]
+	}
+	k := &packet{bytes: bytes}
+	k.Init(q, limit)
+	k.size, k.patient = int64(bytes)*packetExpansion, !urgent
+	if err := k.Wait(ctx, notify); err != nil {
+		k.Close()
+		return nil, err
+	}
+	return k, nil
+}
+
+// covers reports whether the packet still has a reservation for so many bytes.
+func (k *packet) covers(bytes int) bool {
+	k.queue.mu.Lock()
+	defer k.queue.mu.Unlock()
+	return k.state == admitted && bytes <= k.bytes
+}
+
+func (k *packet) charge() {
+	k.charged = int64(k.bytes) * packetExpansion
+	k.queue.memory.(*packetMemory).charged.Add(k.charged)
+}
+
+func (k *packet) release() {
+	k.queue.memory.(*packetMemory).charged.Add(-k.charged)
+	k.Close()
+}

@@ -1,0 +1,103 @@
+package admission
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/scree-db/scree/executor/priority"
+)
+
+// Class orders the statements that wait for a slot. Lower classes go first.
+type Class uint8
+
+// The classes. All but the first are priorities of resource groups.
+const (
+	// HoldsLocks is the class of a session that others may be waiting for.
+	HoldsLocks Class = iota
+	high
+	medium
+	low
+	classes
+)
+
+// ClassOf returns the class of a session without locks.
+func ClassOf(p priority.Priority) Class { return Class(int(medium) - p.Compare(priority.Medium)) }
+
+// starvationMax is for how long a class is passed over at most. It then gets one slot.
+const starvationMax = 100 * time.Millisecond
+
+type waiter struct {
+	class      Class
+	arrival    uint64
+	since      time.Time
+	granted    chan struct{} // closed when it has a slot
+	generation generation    // of that slot
+}
+
+// waitList orders waiters by class, and then by arrival.
+//
+// If clients time out and retry, that order would serve only those that are about to leave, and none would get an answer. While
+// waiters leave, the list therefore skips those that have waited between half and twice as long as the last one that left.
+type waitList struct {
+	lines    [classes][]*waiter
+	served   [classes]time.Time
+	arrivals uint64
+	// patience is how long the last waiter that left had waited. leftAt has the times at which the last ones left, newest first.
+	patience time.Duration
+	leftAt   [stormWaiters]time.Time
+}
+
+// Clients are in a retry storm while stormWaiters leave within stormPeriod.
+const stormWaiters, stormPeriod = 8, time.Second
+
+func (l *waitList) inStorm(now time.Time) bool {
+	return now.Sub(l.leftAt[stormWaiters-1]) < stormPeriod
+}
+
+func (l *waitList) add(class Class, now time.Time) *waiter {
+	l.arrivals++
+	w := &waiter{class: class, arrival: l.arrivals, since: now, granted: make(chan struct{})}
+	l.lines[class] = append(l.lines[class], w)
+	return w
+}
+
+// pop removes the next waiter. The list must not be empty.
+func (l *waitList) pop(now time.Time) *waiter {
+	next := classes
+	for class := range classes {
+		line := l.lines[class]
+		if len(line) > 0 && (next == classes || min(now.Sub(l.served[class]), now.Sub(line[0].since)) > starvationMax) {
+			next = class
+		}
+	}
+	line, at := l.lines[next], 0
+	if now.Sub(l.leftAt[0]) < 2*l.patience && now.Sub(line[0].since) < 2*l.patience {
+		at = sort.Search(len(line), func(i int) bool { return now.Sub(line[i].since) < l.patience/2 }) % len(line)
+	}
+	l.served[next] = now
+	return l.removeAt(next, at)
+}
+
+// abandon removes a waiter that has given up. It returns false if pop has removed it before.
+func (l *waitList) abandon(w *waiter, now time.Time) bool {
+	at, found := slices.BinarySearchFunc(l.lines[w.class], w, func(a, b *waiter) int { return cmp.Compare(a.arrival, b.arrival) })
+	if found {
+		l.removeAt(w.class, at)
+		copy(l.leftAt[1:], l.leftAt[:])
+		l.patience, l.leftAt[0] = now.Sub(w.since), now
+	}
+	return found
+}
+
+func (l *waitList) removeAt(class Class, at int) *waiter {
+	line := l.lines[class]
+	w := line[at]
+	if at == 0 {
+		line[0], l.lines[class] = nil, line[1:]
+	} else {
+		l.lines[class] = slices.Delete(line, at, at+1)
+	}
+	return w
+}

@@ -1,0 +1,129 @@
+package session
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/priority"
+	"github.com/scree-db/scree/sql-gateway/connections"
+	"github.com/scree-db/scree/sql-gateway/exec/admission"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/observe/history"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/effect"
+)
+
+// admit waits for a slot, which the session keeps until the end of the client's statement. A statement that only concerns the gateway
+// does not wait, so that clients can connect, and operators can inspect and end an overload.
+func (s *Session) admit(ctx context.Context, st *statement) error {
+	switch st.node.(type) {
+	case *ast.CommitStmt:
+		if s.txn.TablesInUse() == 0 {
+			return nil
+		}
+		err := s.acquireSlot(ctx)
+		if err != nil { // as after any failed COMMIT
+			s.txn.Rollback()
+		}
+		return err
+	case *dialect.SetStmt:
+		if !astutil.Contains(st.node, func(*ast.SubqueryExpr) bool { return true }) {
+			return nil
+		}
+	default:
+		if st.effect != effect.ReadsRows && st.effect != effect.WritesRows {
+			return nil
+		}
+	}
+	if s.admitted.TryAcquireSlot() || !s.needsCluster(st.syntax()) {
+		return nil
+	}
+	return s.acquireSlot(ctx)
+}
+
+// acquireSlot returns when the session has a slot.
+func (s *Session) acquireSlot(ctx context.Context) error {
+	if s.admitted.TryAcquireSlot() {
+		return nil
+	}
+	class := admission.HoldsLocks
+	if !s.mayBlockOthers() {
+		class = admission.ClassOf(s.priority())
+	}
+	s.process.SetWaitingForSlot(true)
+	defer s.process.SetWaitingForSlot(false)
+	return s.admitted.AcquireSlot(ctx, class)
+}
+
+// mayBlockOthers reports whether the session holds locks of any kind. Row locks come with a metadata lock.
+func (s *Session) mayBlockOthers() bool { return s.txn.TablesInUse() > 0 || s.hasLocks() }
+
+// priority returns that of the running statement, or else that of the session's resource group.
+func (s *Session) priority() priority.Priority {
+	if control := s.resourceControl(); control != nil {
+		return priority.Priority(control.GetOverridePriority())
+	}
+	if now := s.gw.Catalog.Current(); now.HasResourceGroups() {
+		if group := now.ResourceGroup(s.resourceGroup()); group != nil {
+			return priority.Priority(group.Priority)
+		}
+	}
+	return priority.Medium
+}
+
+// longText is the length from which a statement waits for its slot before it is parsed. Its syntax tree may be fifty times as large.
+const longText = 2 << 10
+
+// admitText precedes the parsing of a client's text. Its error is for the client.
+func (s *Session) admitText(ctx context.Context, text string) error {
+	if len(text) < longText || s.admitted.TryAcquireSlot() {
+		return nil
+	}
+	return s.waitUnparsed(ctx, s.acquireSlot)
+}
+
+// ReserveCommand implements wire.Session.
+func (s *Session) ReserveCommand(ctx context.Context, bytes int, arrived bool) error {
+	return s.waitUnparsed(ctx, func(ctx context.Context) error {
+		return s.admitted.ReservePacket(ctx, admission.PacketRequest{
+			Bytes: bytes, Arrived: arrived, HoldsLocks: s.mayBlockOthers(),
+			Timeout: s.vars.At(sysvar.ScreeMemoryWaitTimeout).Seconds(), Notify: s.process.SetWaitingForMemory,
+		})
+	})
+}
+
+// EndCommand implements wire.Session.
+func (s *Session) EndCommand() {
+	s.admitted.EndCommand()
+	s.queuedFor = 0
+}
+
+// unparsed is the key of the shape of all statements that wait before they are parsed. Their text may contain passwords.
+var unparsed = history.ShapeKey{Digest: strings.Repeat("0", 64)}
+
+// waitUnparsed lists the session as running during wait, so that it can be seen and killed. Its error is for the client.
+func (s *Session) waitUnparsed(ctx context.Context, wait func(context.Context) error) error {
+	listed := connections.Statement{Since: time.Now(), Memory: new(atomic.Pointer[executor.Memory])}
+	if !s.quiet {
+		listed.Shape = s.gw.History.Local.Shapes.Of(unparsed, func() history.Shape { return history.Shape{Text: "(not parsed yet)"} })
+	}
+	ctx = s.process.Start(ctx, listed, 0)
+	defer s.process.End()
+	if err := wait(ctx); err != nil {
+		return s.refuse(ctx, err)
+	}
+	s.queuedFor += time.Since(listed.Since)
+	return nil
+}
+
+// setBlocked brackets a wait that has no span of package waits: for a lock inside a store, or for the clock.
+func (e *execution) setBlocked(blocked bool) {
+	e.admission.setPaused(blocked)
+	e.s.admitted.SetBlocked(blocked)
+}
