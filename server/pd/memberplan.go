@@ -15,7 +15,8 @@ import (
 //	its node is down for long, and another node can take over       remove the member
 //	too few members stay                                            let a node join
 //	a member's running node is being removed                        remove the member, after a replacement has joined
-//	an even number of members, more than wanted                     remove one
+//	an even number of members, more than wanted                     remove the one that shares most failure domains with others
+//	another node would share fewer of them                          let it join, so that the previous rule applies
 //
 // Invariants: a voter is removed only if a majority of the remaining voters is healthy. A new member has no vote before it has
 // caught up, and is added only if the majority will not depend on it. Every change is committed by the current majority, so a
@@ -141,6 +142,8 @@ func (r *roster) plan() memberPlan {
 	case r.retire(&p, by[memberLeaving], "its node is being removed"):
 	case !mixed && kept > want && kept%2 == 0 && kept == len(r.members):
 		r.retire(&p, r.surplus(), "an even number of members tolerates no more failures than one less")
+	case !mixed && kept%2 == 1 && kept == len(r.members) && free >= 0 && r.spreadsFurther(candidates[free]):
+		p.join = candidates[free].Store
 	}
 	return p
 }
@@ -207,6 +210,17 @@ func (r *roster) surplus() []memberView {
 			schedule.CompareBool(a.Listed, b.Listed), cmp.Compare(b.Store, a.Store))
 	})
 	return list
+}
+
+// spreadsFurther reports whether the members would share fewer failure domains after n has joined and a surplus one has left. Each
+// such change lowers the number of shared domains, so members do not move back and forth.
+func (r *roster) spreadsFurther(n nodeView) bool {
+	gains := func(m memberView) bool {
+		others := slices.DeleteFunc(slices.Clone(r.members), func(other memberView) bool { return other == m })
+		return m.id != r.self && r.closeness(*r.owner(m), others) > r.closeness(n, others)
+	}
+	isLabelled := slices.ContainsFunc(n.location, func(value string) bool { return value != "" })
+	return n.Failures == 0 && isLabelled && slices.ContainsFunc(r.members, gains) && r.surplus() != nil
 }
 
 // retire plans the removal of the first of the members that the others can do without, and reports whether there is one.

@@ -32,8 +32,10 @@ func rosterOf(machines ...string) *roster {
 		if is("five") {
 			n.JoinSize = 5
 		}
-		if is("zone-a") {
-			n.location[0] = "a"
+		for _, zone := range []string{"a", "b", "c"} {
+			if is("zone-" + zone) {
+				n.location[0] = zone
+			}
 		}
 		if is("voter") || is("learner") {
 			r.members = append(r.members, memberView{id: id, peerAddr: addr, learner: is("learner")})
@@ -81,6 +83,11 @@ func TestMemberPlan(t *testing.T) {
 		"a learner that failed to start":        {machines: "voter, voter, learner failed, spare", remove: 3},
 		"four members":                          {machines: "voter, voter listed, voter, voter listed", remove: 3},
 		"four members of which one is silent":   {machines: "voter, voter, voter, voter silent"},
+		"a zone has returned":                   {machines: "voter zone-a, voter zone-a, voter zone-b, zone-b, zone-c", join: 5},
+		"its member replaces another":           {machines: "voter zone-a, voter zone-a, voter zone-b, voter zone-c", remove: 2},
+		"not while a member is silent":          {machines: "voter zone-a, voter zone-a, voter zone-b silent, zone-c"},
+		"not with a node of unknown zone":       {machines: "voter zone-a, voter zone-a, voter zone-b, spare"},
+		"two zones cannot do better":            {machines: "voter zone-a, voter zone-a, voter zone-b, zone-b"},
 		"five members stay":                     {machines: "voter, voter, voter, voter, voter"},
 		"five are restored if five are listed":  {machines: "voter five, voter, voter, voter, spare", join: 5},
 		"separate processes get no company":     {machines: "voter separate, spare, spare"},
@@ -89,6 +96,33 @@ func TestMemberPlan(t *testing.T) {
 	} {
 		plan := rosterOf(strings.Split(c.machines, ",")...).plan()
 		require.Equal(t, [2]uint64{c.join, c.remove}, [2]uint64{plan.join, plan.remove}, "join and remove: %s", name)
+	}
+}
+
+// From any placement, the members end in as many zones as there are, and then stay.
+func TestMembersSpreadOverZones(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 0))
+	for range 2000 {
+		zones, voters := make([]string, 5+rng.IntN(4)), 3+2*rng.IntN(2)
+		isVoter := make([]bool, len(zones))
+		for i := range zones {
+			zones[i], isVoter[i] = "zone-"+string(rune('a'+rng.IntN(3))), i < voters
+		}
+		for changes := 0; ; changes++ {
+			require.LessOrEqual(t, changes, 2*voters, zones)
+			machines, used := slices.Clone(zones), map[string]bool{}
+			for i := range machines {
+				if isVoter[i] {
+					machines[i], used[zones[i]] = machines[i]+" voter", true
+				}
+			}
+			plan := rosterOf(machines...).plan()
+			if plan.join+plan.remove == 0 {
+				require.Len(t, used, len(slices.Compact(slices.Sorted(slices.Values(zones)))), machines)
+				break
+			}
+			isVoter[plan.join+plan.remove-1] = plan.join != 0
+		}
 	}
 }
 
@@ -104,7 +138,7 @@ func TestMemberPlanWaitsForReports(t *testing.T) {
 // Whatever the machines' states, a plan never removes a separate process, or a voter that the healthy majority needs.
 func TestMemberPlanKeepsMajority(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 0))
-	words := strings.Fields("silent down offline wiped starting failed listed five separate answers zone-a")
+	words := strings.Fields("silent down offline wiped starting failed listed five separate answers zone-a zone-a zone-b")
 	for range 5000 {
 		machines := []string{"voter"}
 		for range rng.IntN(7) {
