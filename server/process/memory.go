@@ -3,6 +3,7 @@ package process
 import (
 	"cmp"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"math"
 	"os"
@@ -19,7 +20,7 @@ func limitMemory(configured size, log *slog.Logger) int64 {
 	}
 	limit := int64(configured)
 	if limit == 0 {
-		limit = availableMemory(log) / 10 * 7
+		limit = availableMemory(os.DirFS("/"), log) / 10 * 7
 	}
 	if limit <= 0 {
 		limit = math.MaxInt64
@@ -29,9 +30,11 @@ func limitMemory(configured size, log *slog.Logger) int64 {
 }
 
 // availableMemory is the limit of the container or the service, or the machine's memory, whichever is less; 0 if neither is known.
-func availableMemory(log *slog.Logger) int64 {
+// A cgroup's limit is the lower of memory.max and memory.high. The latter is read from root.
+func availableMemory(root fs.FS, log *slog.Logger) int64 {
+	high := func() (uint64, error) { return memoryHigh(root) }
 	least := uint64(0)
-	for _, source := range []memlimit.Provider{memlimit.FromCgroup, memlimit.FromSystem} {
+	for _, source := range []memlimit.Provider{memlimit.FromCgroup, high, memlimit.FromSystem} {
 		v, err := source()
 		switch {
 		case errors.Is(err, memlimit.ErrNoLimit), errors.Is(err, memlimit.ErrNoCgroup), errors.Is(err, memlimit.ErrCgroupsNotSupported):
