@@ -2,7 +2,9 @@ package raftstore
 
 import (
 	"fmt"
+	"runtime/pprof"
 	"slices"
+	"strconv"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
@@ -117,8 +119,19 @@ func newApplyLoop(s *Store) *applyLoop {
 	return &applyLoop{store: s, box: newMailbox[applyTask](), batch: s.data.NewBatch()}
 }
 
-// run is the loop's goroutine.
+// applyLoopIndex assigns a region to one of n apply loops. It hashes the ID with the finalizer of SplitMix64, because splits allocate
+// IDs in equal steps. The result depends only on the ID, so successive peers of a region share a loop, which orders their tasks.
+// Nothing may assume that two regions share one, including the parts of a split or a merge.
+func applyLoopIndex(regionID uint64, n int) int {
+	h := (regionID ^ regionID>>30) * 0xbf58476d1ce4e5b9
+	h = (h ^ h>>27) * 0x94d049bb133111eb
+	return int((h ^ h>>31) % uint64(n))
+}
+
+// run is the loop's goroutine. Its label distinguishes the loops in CPU profiles.
 func (l *applyLoop) run() {
+	label := pprof.Labels("loop", strconv.Itoa(slices.Index(l.store.applyLoops, l)))
+	pprof.SetGoroutineLabels(pprof.WithLabels(l.store.sup.ctx, label))
 	var tasks []applyTask
 	defer func() { l.abandon(tasks) }()
 	for {

@@ -35,6 +35,7 @@ type Config struct {
 
 	WriteLoops int // goroutines that own the raft nodes and write the log, 1; only regions of the same one share syncs, see also SubmitWhole
 	ApplyLoops int // goroutines that apply to the data, 2
+	Workers    int // goroutines that run background jobs, 2
 
 	SplitBytes uint64 // size of the parts that a grown region is split into, 256 MiB
 	MaxBytes   uint64 // size at which a region is split, 384 MiB
@@ -62,6 +63,7 @@ func (c Config) withDefaults() Config {
 	c.HibernateAfter = cmp.Or(c.HibernateAfter, 10*time.Second)
 	c.WriteLoops = cmp.Or(c.WriteLoops, 1)
 	c.ApplyLoops = cmp.Or(c.ApplyLoops, 2)
+	c.Workers = cmp.Or(c.Workers, 2)
 	c.SplitBytes = cmp.Or(c.SplitBytes, 256<<20)
 	c.MaxBytes = cmp.Or(c.MaxBytes, c.SplitBytes+c.SplitBytes/2)
 	c.TableBytesMin = cmp.Or(c.TableBytesMin, 1<<20)
@@ -81,8 +83,8 @@ func (c Config) validate() error {
 		return errors.New("raftstore: StoreID is required")
 	case c.ElectionTicks < 4 || c.ElectionTicks <= c.HeartbeatTicks:
 		return fmt.Errorf("raftstore: ElectionTicks %d must be at least 4 and above HeartbeatTicks %d", c.ElectionTicks, c.HeartbeatTicks)
-	case c.WriteLoops < 1 || c.ApplyLoops < 1:
-		return errors.New("raftstore: WriteLoops and ApplyLoops must be positive")
+	case c.WriteLoops < 1 || c.ApplyLoops < 1 || c.Workers < 1:
+		return errors.New("raftstore: WriteLoops, ApplyLoops and Workers must be positive")
 	case c.MaxBytes < c.SplitBytes:
 		return errors.New("raftstore: MaxBytes must not be below SplitBytes")
 	}

@@ -183,7 +183,7 @@ type core struct {
 func (s *Store) newPeer(regionID, peerID uint64) *peer {
 	p := &peer{store: s, regionID: regionID, id: peerID}
 	p.loop = s.writeLoops[regionID%uint64(len(s.writeLoops))]
-	p.apply = s.applyLoops[regionID%uint64(len(s.applyLoops))]
+	p.apply = s.applyLoops[applyLoopIndex(regionID, len(s.applyLoops))]
 	p.applier.p = p
 	p.role.Store(&role{})
 	return p

@@ -201,7 +201,7 @@ func (s *Store) Start() error {
 	for _, l := range s.applyLoops {
 		s.sup.goRun(l.run)
 	}
-	for range workers {
+	for range s.cfg.Workers {
 		s.sup.goRun(s.sup.runWorker)
 	}
 	s.sup.goRun(s.leaders.run)

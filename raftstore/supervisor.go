@@ -11,10 +11,8 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-const (
-	workers = 2    // goroutines that run background jobs
-	jobsMax = 4096 // capacity of the job queue
-)
+// jobsMax is the capacity of the job queue.
+const jobsMax = 4096
 
 // supervisor runs the goroutines and background jobs of a store, stops them, and records the first fatal error. It is safe for
 // concurrent use. A store starts once and stops once; stopping is closed only after ctx is cancelled.
