@@ -20,7 +20,7 @@ const module = "github.com/scree-db/scree/"
 // dir; "sql-gateway/" is abbreviated to "@".
 var layers = []string{
 	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote internal/sqlclient",
-	"internal/overload internal/coalesce internal/inline internal/waits internal/benchtable internal/chartable",
+	"internal/overload internal/coalesce internal/inline internal/waits internal/benchtable internal/chartable internal/capacity",
 	"internal/hamt internal/taskgroup internal/setting internal/files/durable internal/simd internal/tpch internal/feature",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/lifetime executor/textbatch executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",

@@ -32,15 +32,12 @@ type TaskHost struct {
 	Logger *slog.Logger
 }
 
-// backupIngestBytes bounds the pairs that the restores and DDL jobs in one store have in flight.
-const backupIngestBytes = 64 << 20
-
 // serveTasks lets the store run the tasks of backups, restores and DDL jobs. It must be called before the gRPC server starts.
 func (s *Store) serveTasks() {
 	dialer := NewDialer(s)
 	dialer.UseTLS(s.opts.TLS)
 	dialer.UseRouter(s.opts.PD.Router())
-	client := kvclient.New(s.opts.PD, backupDialer{dialer, s.ctx}, kvclient.Options{Logger: s.log, IngestBytes: backupIngestBytes})
+	client := kvclient.New(s.opts.PD, backupDialer{dialer, s.ctx}, kvclient.Options{Logger: s.log, IngestBytes: s.sizes.IngestBytes})
 	s.opened(func() error { return errors.Join(client.Close(), dialer.Close()) })
 	locations := s.opts.BackupLocations
 	if s.opts.TLS == nil && !backuptask.IsLoopback(s.listener.Addr().String()) {

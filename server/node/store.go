@@ -30,6 +30,7 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	"github.com/scree-db/scree/coprocessor"
+	"github.com/scree-db/scree/internal/capacity"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/feature"
@@ -138,8 +139,9 @@ const sidesMax = 1 << 30
 
 // Store is a running storage node.
 type Store struct {
-	opts StoreOptions
-	log  *slog.Logger
+	opts  StoreOptions
+	sizes capacity.Sizes // fixed at the start
+	log   *slog.Logger
 
 	id, clusterID uint64
 	member        *admission.Member
@@ -200,7 +202,9 @@ func prepareStore(ctx context.Context, o StoreOptions) (*Store, error) {
 	if o.borrowed == nil {
 		o.borrowed = func() int64 { return 0 }
 	}
-	s := &Store{opts: o, log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1)}
+	s := &Store{
+		opts: o, sizes: capacity.OfProcess(o.MemoryBytes), log: o.Logger, inFlight: newInFlight(), crowded: make(chan struct{}, 1),
+	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.scans = coprocessor.NewScanPriority(runtime.GOMAXPROCS(0), time.Now, clock.Sleep)
 	for _, step := range []func(context.Context) error{
@@ -255,6 +259,7 @@ func (s *Store) openEngines(context.Context) error {
 	s.data, err = engine.Open(filepath.Join(s.opts.Dir, "data"), engine.Options{
 		CacheBytes: m.blocks + m.versions + maxMemTables*m.dataMemTable, VersionCacheBytes: m.versions, MemTableBytes: m.dataMemTable,
 		FS: s.files, OpenTables: tableFiles(), DisableWAL: true, LateCompactions: true, Pace: s.scans.PauseEngine, Logger: s.log,
+		Compactions: s.sizes.Compactions,
 	})
 	if err != nil {
 		return err
@@ -307,6 +312,7 @@ func (s *Store) openRaft(context.Context) error {
 	observer := &observer{ctx: s.ctx, pd: s.opts.PD, locks: s.locks, columns: s.columns, log: s.log}
 	cfg := s.opts.Raft
 	cfg.StoreID, cfg.ClusterID = s.id, s.clusterID
+	cfg.ApplyLoops, cfg.Workers = cmp.Or(cfg.ApplyLoops, s.sizes.ApplyLoops), cmp.Or(cfg.Workers, s.sizes.RaftWorkers)
 	locks := txn.NewLockCollector(s.locks, s.data)
 	s.raftLog = raftlog.New(s.logs)
 	raft, err := raftstore.Open(cfg, raftstore.Deps{

@@ -21,6 +21,8 @@ type Options struct {
 	// MemTableBytes is the size at which a memtable is flushed, 64 MiB by default; the first ones are smaller. Two
 	// to four of them, of 256 MiB together, may be in memory before writers wait. On a small disk they are smaller.
 	MemTableBytes int64
+	// Compactions is the maximum number of concurrent compactions, 2 by default. Only a backlog starts more than one.
+	Compactions int
 	// OpenTables is how many tables stay open once they have been read, 1000 by default.
 	OpenTables int
 	// DisableWAL trades the durability of single commits for speed; see the package comment.
@@ -39,10 +41,10 @@ type Options struct {
 const (
 	defaultCacheBytes    = 256 << 20
 	defaultMemTableBytes = 64 << 20
+	defaultCompactions   = 2
 
 	memTablesBytes = 256 << 20
 	memTablesMax   = 4
-	compactionsMax = 2
 	memTableMin    = 1 << 20
 )
 
@@ -59,6 +61,7 @@ func (o Options) withDefaults() Options {
 	o.CacheBytes = cmp.Or(o.CacheBytes, defaultCacheBytes)
 	o.VersionCacheBytes = cmp.Or(o.VersionCacheBytes, o.CacheBytes/versionCacheShare)
 	o.MemTableBytes = cmp.Or(o.MemTableBytes, defaultMemTableBytes)
+	o.Compactions = cmp.Or(o.Compactions, defaultCompactions)
 	if o.FS == nil {
 		o.FS = vfs.Default
 	}
@@ -79,7 +82,7 @@ func (o Options) pebbleOptions() *pebble.Options {
 		MemTableSize:                uint64(o.MemTableBytes),
 		MemTableStopWritesThreshold: int(min(max(2, memTablesBytes/o.MemTableBytes), memTablesMax)),
 		L0StopWritesThreshold:       1000,
-		CompactionConcurrencyRange:  func() (int, int) { return 1, compactionsMax },
+		CompactionConcurrencyRange:  func() (int, int) { return 1, o.Compactions },
 		BlockPropertyCollectors:     []func() pebble.BlockPropertyCollector{newCommitTSCollector, newVersionCollector},
 		Logger:                      pebbleLogger{o.Logger},
 	}
