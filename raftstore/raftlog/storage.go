@@ -25,6 +25,7 @@ type Storage struct {
 	hard      raftpb.HardState
 	truncated position
 	last      position
+	termStart uint64         // the entries from this index on have the term of last
 	cache     []raftpb.Entry // ends at last; empty: nothing cached
 	bytes     int64          // of the entries, approximately
 
@@ -107,9 +108,17 @@ func (s *Storage) loadEntry(key, value []byte) error {
 	if index != s.last.index+1 {
 		return fmt.Errorf("%w: entry %d follows %d", ErrCorrupt, index, s.last.index)
 	}
-	s.last = position{index, binary.BigEndian.Uint64(value[1:])}
+	s.setLast(position{index, binary.BigEndian.Uint64(value[1:])})
 	s.bytes += int64(len(value))
 	return nil
+}
+
+// setLast records that an entry was appended, or has replaced those from its index on.
+func (s *Storage) setLast(p position) {
+	if p.term != s.last.term || p.index < s.termStart {
+		s.termStart = p.index
+	}
+	s.last = p
 }
 
 // InitialState implements raft.Storage.
@@ -149,7 +158,7 @@ func (s *Storage) Term(index uint64) (uint64, error) {
 		return s.truncated.term, nil
 	case index > s.last.index:
 		return 0, raft.ErrUnavailable
-	case index == s.last.index:
+	case index >= s.termStart: // reading the term from the engine would copy the entry, which may be a whole SSTable
 		return s.last.term, nil
 	case index >= s.cacheFirst():
 		return s.cache[index-s.cacheFirst()].Term, nil
@@ -250,7 +259,9 @@ func (s *Storage) Append(b *Batch, entries []raftpb.Entry) error {
 		b.b.Delete(cfEntry, pairKey(s.region, i))
 	}
 	s.extendCache(entries)
-	s.last = position{end, entries[len(entries)-1].Term}
+	for i := range entries {
+		s.setLast(position{entries[i].Index, entries[i].Term})
+	}
 	s.addBytes(size)
 	return nil
 }
@@ -358,6 +369,7 @@ func (s *Storage) Reset(b *Batch, index, term uint64) {
 	s.addBytes(-s.bytes)
 	s.cache = nil
 	s.truncated, s.last = position{index, term}, position{index, term}
+	s.termStart = index
 	s.hard.Term = max(s.hard.Term, term)
 	s.hard.Commit = max(s.hard.Commit, index)
 	s.putState(b)

@@ -81,6 +81,32 @@ func TestCommitIndexDoesNotSync(t *testing.T) {
 	require.False(t, b.Empty())
 }
 
+// The write loop asks for the term of an entry that has left the cache whenever it truncates the log.
+func TestEntriesOfLastTermAreNotReadForTheirTerm(t *testing.T) {
+	l, e := openLog(t, vfs.NewMem())
+	defer e.Close()
+	s, err := l.Open(1)
+	require.NoError(t, err)
+	b := l.NewBatch()
+	defer b.Close()
+	s.Reset(b, 5, 5)
+	require.NoError(t, s.Append(b, entries(6, 6, 20)))
+	require.NoError(t, s.Append(b, append(entries(7, 11, 12), entries(8, 13, 16)...)))
+	require.NoError(t, b.Commit())
+	s.TrimCache(16, 0)
+	loaded, err := l.Open(1)
+	require.NoError(t, err)
+	s.deleteEntries(b, 13, 17, 0)
+	require.NoError(t, b.Commit())
+	for index, want := range map[uint64]uint64{5: 5, 10: 6, 11: 7, 12: 7, 13: 8, 15: 8} {
+		for _, log := range []*Storage{s, loaded} {
+			term, err := log.Term(index)
+			require.NoError(t, err)
+			require.Equal(t, want, term, "index %d", index)
+		}
+	}
+}
+
 func TestTruncationErrors(t *testing.T) {
 	l, e := openLog(t, vfs.NewMem())
 	defer e.Close()
