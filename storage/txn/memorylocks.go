@@ -26,6 +26,9 @@ import (
 // as long.
 //
 // A lock is read and changed under the latch of its key.
+//
+// Commands on different regions run concurrently: they hold mu shared, and the mutex of their region. Whatever adds or removes a
+// region, changes its term, version or seal, or touches several regions holds mu exclusively, and needs no other mutex.
 type memoryLocks struct {
 	bytes     atomic.Int64 // of all
 	bytesMax  int64
@@ -33,19 +36,21 @@ type memoryLocks struct {
 	batch     int // how many locks are stored at once; a transaction with fewer keeps them
 
 	known   atomic.Int64 // len(regions), for commands to see without the mutex that there is nothing
-	mu      sync.Mutex
+	mu      sync.RWMutex
 	regions map[uint64]*regionLocks
 }
 
-// regionLocks are the locks of one region. Under memoryLocks.mu. They stay while there are none, for what version says.
+// regionLocks are the locks of one region. They stay while there are none, for what version says.
 type regionLocks struct {
 	term    uint64 // of the leadership in which they were taken, or to which a split gave them
 	version uint64 // of the region's epoch: it changes with the bounds
 	sealed  bool   // the leadership is about to be given away: no more of them
-	bytes   int64
-	held    map[uint64]int64      // bytes by the transaction's start timestamp; shared locks are nobody's
-	locks   map[string]*mvcc.Lock // by encoded key; never changed in place
-	order   *btree.BTreeG[string] // the keys of locks; nil until a search of ranges meets many, and again when there are none
+
+	mu    sync.Mutex // guards the fields below while memoryLocks.mu is shared
+	bytes int64
+	held  map[uint64]int64      // bytes by the transaction's start timestamp; shared locks are nobody's
+	locks map[string]*mvcc.Lock // by encoded key; never changed in place
+	order *btree.BTreeG[string] // the keys of locks; nil until a search of ranges meets many, and again when there are none
 }
 
 // regionLocksMax is the memory that the locks of one region may take, by memoryLockBytes: some 45,000 locks, which are stored in a
@@ -94,6 +99,33 @@ func (m *memoryLocks) of(at leadership) (r *regionLocks, stale bool) {
 		m.confine(r, at)
 	}
 	return r, false
+}
+
+// access calls do with the results of of, and with exclusive access to r. do must not add a region.
+func (m *memoryLocks) access(at leadership, do func(r *regionLocks, stale bool)) {
+	if m.accessCurrent(at, func(r *regionLocks) { do(r, false) }) {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	do(m.of(at))
+}
+
+// accessCurrent calls do with the locks of a region, or with nil if it has none, without excluding commands on other regions. It
+// returns false instead if the locks have another term or version than at.
+func (m *memoryLocks) accessCurrent(at leadership, do func(r *regionLocks)) bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	r := m.regions[at.region]
+	if r != nil {
+		if r.term != at.term || r.version != at.version {
+			return false
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+	}
+	do(r)
+	return true
 }
 
 // confine drops the locks outside of the bounds that the region has now.
@@ -160,13 +192,12 @@ func (m *memoryLocks) find(at leadership, key []byte) (l *mvcc.Lock, stale bool)
 	if m.known.Load() == 0 {
 		return nil, false
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	r, stale := m.of(at)
-	if r == nil {
-		return nil, stale
-	}
-	return r.locks[string(key)], false
+	m.access(at, func(r *regionLocks, isStale bool) {
+		if stale = isStale; r != nil {
+			l = r.locks[string(key)]
+		}
+	})
+	return l, stale
 }
 
 // hasLock tells whether a region has a lock of an encoded key, of whatever leadership.
@@ -174,10 +205,15 @@ func (m *memoryLocks) hasLock(region uint64, key []byte) bool {
 	if m.known.Load() == 0 {
 		return false
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.mu.RLock()
+	defer m.mu.RUnlock()
 	r := m.regions[region]
-	return r != nil && r.locks[string(key)] != nil
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.locks[string(key)] != nil
 }
 
 // holds tells whether the lock of an encoded key is in memory.
@@ -187,21 +223,21 @@ func (m *memoryLocks) holds(at leadership, key []byte) bool {
 }
 
 // hasRoom tells whether a transaction may keep a further lock, of a command that is about to keep so many bytes already.
-func (m *memoryLocks) hasRoom(at leadership, startTS uint64, keeping int64) bool {
+func (m *memoryLocks) hasRoom(at leadership, startTS uint64, keeping int64) (ok bool) {
 	if m.bytes.Load()+keeping >= m.bytesMax {
 		return false
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	r, stale := m.of(at)
-	if stale || r != nil && r.sealed {
-		return false
-	}
-	free, held := m.free(r)-keeping, keeping
-	if r != nil {
-		held += r.held[startTS]
-	}
-	return free > 0 && held <= free+m.least()
+	m.access(at, func(r *regionLocks, stale bool) {
+		if stale || r != nil && r.sealed {
+			return
+		}
+		free, held := m.free(r)-keeping, keeping
+		if r != nil {
+			held += r.held[startTS]
+		}
+		ok = free > 0 && held <= free+m.least()
+	})
+	return ok
 }
 
 // free is the memory that is left for locks of a region, nil if it has none yet.
@@ -221,10 +257,15 @@ func (m *memoryLocks) excess(region, startTS uint64) (list []memoryLock, term ui
 	if 2*m.bytes.Load() <= min(m.bytesMax, m.regionMax) {
 		return nil, 0 // nobody can have more than is free
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.mu.RLock()
+	defer m.mu.RUnlock()
 	r := m.regions[region]
-	if r == nil || r.held[startTS] <= max(m.free(r), m.least()) {
+	if r == nil {
+		return nil, 0
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.held[startTS] <= max(m.free(r), m.least()) {
 		return nil, 0
 	}
 	for key, l := range r.locks {
@@ -245,8 +286,22 @@ func (m *memoryLocks) apply(at leadership, changes []memoryChange) (ok bool) {
 	if len(changes) == 0 {
 		return true
 	}
+	applied := false
+	m.accessCurrent(at, func(r *regionLocks) {
+		if applied = r != nil; applied {
+			ok = m.applyHeld(at, changes)
+		}
+	})
+	if applied {
+		return ok
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	return m.applyHeld(at, changes)
+}
+
+// applyHeld is apply for a caller that holds a mutex. If the region has locks with the term and version of at, it touches no other.
+func (m *memoryLocks) applyHeld(at leadership, changes []memoryChange) (ok bool) {
 	ok = true
 	for _, c := range changes {
 		if r := m.holder(at, c.key); r != nil {
@@ -320,12 +375,14 @@ func (m *memoryLocks) between(region uint64, start, end []byte) (list []memoryLo
 	if m.known.Load() == 0 {
 		return nil, 0
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.mu.RLock()
+	defer m.mu.RUnlock()
 	r := m.regions[region]
 	if r == nil {
 		return nil, 0
 	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for key, l := range r.locks {
 		if k := []byte(key); within(k, start, end) {
 			list = append(list, memoryLock{k, l})
@@ -343,12 +400,16 @@ func (m *memoryLocks) within(at leadership, txn uint64, ranges []storage.ReadRan
 	if m.known.Load() == 0 {
 		return nil
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	r, _ := m.of(at)
-	if r == nil || r.bytes == r.held[txn] {
-		return nil
-	}
+	m.access(at, func(r *regionLocks, _ bool) {
+		if r != nil && r.bytes != r.held[txn] {
+			list = r.within(ranges)
+		}
+	})
+	return list
+}
+
+// within lists the locks in ascending, bounded ranges of encoded keys, in key order.
+func (r *regionLocks) within(ranges []storage.ReadRange) (list []memoryLock) {
 	if r.order == nil && len(r.locks) <= unorderedLocksMax {
 		for key, l := range r.locks {
 			if rangeOf(ranges, []byte(key)) != nil {

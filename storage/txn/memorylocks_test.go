@@ -1,12 +1,15 @@
 package txn
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"sync"
 	"testing"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/storage"
@@ -227,4 +230,34 @@ func TestLargeRequestLeavesMemoryToOthers(t *testing.T) {
 	for _, k := range keys {
 		require.NotNil(t, w.lock(99, -1, k).GetLocked())
 	}
+}
+
+// Commands change the locks of two regions concurrently, while another goroutine adds and drops regions.
+func TestMemoryLocksOfConcurrentCommands(t *testing.T) {
+	m := newMemoryLocks(1 << 30)
+	var running sync.WaitGroup
+	for txn := uint64(1); txn <= 8; txn++ {
+		running.Go(func() {
+			at, all := leadership{region: txn % 2, term: 1, version: 1}, []storage.ReadRange{{Start: []byte{0}, End: []byte{255}}}
+			for i := range 500 {
+				key := fmt.Appendf(nil, "%d-%d", txn, i)
+				assert.True(t, m.hasRoom(at, txn, 0))
+				assert.True(t, m.apply(at, []memoryChange{{key, &mvcc.Lock{StartTS: txn}}}))
+				assert.True(t, m.holds(at, key) && m.hasLock(at.region, key))
+				assert.NotEmpty(t, m.within(at, 0, all))
+				list, _ := m.between(at.region, key, append(bytes.Clone(key), 0))
+				assert.Len(t, list, 1)
+				assert.True(t, m.apply(at, []memoryChange{{key: key}}))
+			}
+		})
+	}
+	running.Go(func() {
+		for range 500 {
+			m.seal(2, 1, 1)
+			m.unseal(2, 1)
+			m.retain(func(uint64) (uint64, bool) { return 1, true })
+		}
+	})
+	running.Wait()
+	require.Zero(t, m.bytes.Load())
 }
