@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -25,9 +24,10 @@ import (
 //
 // Locks live in this gateway's memory; membership extends them over the cluster.
 type Locks struct {
-	mu     sync.Mutex
-	tables map[int64]*tableLock
-	shares uint64 // how often a table was shared
+	mu     lockStripes
+	tables map[int64]*tableLock // only the tables that a change has or wants, or that a holder waits for
+	// generation increases whenever a request begins its first phase, and so orders shares and requests.
+	generation uint64
 	// epoch is that of the lease which holders begin under.
 	epoch func() int64
 	// outside are the statements that wait for a lock of LOCK TABLES, which is part of the schema.
@@ -35,7 +35,6 @@ type Locks struct {
 }
 
 type tableLock struct {
-	shared    map[*LockHolder]uint64 // with Locks.shares as of then
 	arriving  map[*LockHolder]struct{}
 	exclusive *lockRequest // nil: no change has the table
 	waiting   []*lockRequest
@@ -44,8 +43,11 @@ type tableLock struct {
 
 // LockHolder is a transaction's set of shared locks. One goroutine at a time.
 type LockHolder struct {
-	conn uint64
-	held map[int64]struct{}
+	conn   uint64
+	stripe *lockStripe
+	// held has the generation in which each table was shared. The holder's goroutine changes it with the stripe locked.
+	held     map[int64]uint64
+	position int // in the stripe's holders, while held is not empty
 	// epoch of the lease as of the first table; 0 without one.
 	epoch atomic.Int64
 }
@@ -56,13 +58,13 @@ func newLocks(epoch func() int64) *Locks {
 
 // NewHolder makes a holder for the session of a connection.
 func (l *Locks) NewHolder(conn uint64) *LockHolder {
-	return &LockHolder{conn: conn, held: make(map[int64]struct{})}
+	return &LockHolder{conn: conn, stripe: &l.mu[conn%uint64(len(l.mu))], held: make(map[int64]uint64)}
 }
 
 func (l *Locks) lock(id int64) *tableLock {
 	t := l.tables[id]
 	if t == nil {
-		t = &tableLock{shared: make(map[*LockHolder]uint64)}
+		t = new(tableLock)
 		l.tables[id] = t
 	}
 	return t
@@ -76,13 +78,12 @@ func (l *Locks) TryShare(h *LockHolder, id int64) bool {
 	if len(h.held) == 0 {
 		h.epoch.Store(l.epoch())
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	t := l.lock(id)
-	if t.exclusive != nil || len(t.waiting) > 0 {
+	h.stripe.mu.Lock()
+	defer h.stripe.mu.Unlock()
+	if t := l.tables[id]; t != nil && (t.exclusive != nil || len(t.waiting) > 0) {
 		return false
 	}
-	l.share(t, h, id)
+	h.stripe.add(h, id, l.generation)
 	return true
 }
 
@@ -93,27 +94,21 @@ func (l *Locks) Share(ctx context.Context, h *LockHolder, id int64) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	t, err := l.admit(ctx, h, id)
-	if err != nil {
+	defer l.forget(id)
+	if err := l.admit(ctx, h, id); err != nil {
 		return err
 	}
-	l.share(t, h, id)
+	h.stripe.add(h, id, l.generation)
 	return nil
 }
 
-func (l *Locks) share(t *tableLock, h *LockHolder, id int64) {
-	l.shares++
-	t.shared[h] = l.shares
-	h.held[id] = struct{}{}
-}
-
 // admit waits until h may share a table.
-func (l *Locks) admit(ctx context.Context, h *LockHolder, id int64) (*tableLock, error) {
+func (l *Locks) admit(ctx context.Context, h *LockHolder, id int64) error {
 	for {
 		t := l.lock(id)
 		change := t.blocks(h)
 		if change == nil {
-			return t, nil
+			return nil
 		}
 		if t.arriving == nil {
 			t.arriving = make(map[*LockHolder]struct{})
@@ -122,11 +117,10 @@ func (l *Locks) admit(ctx context.Context, h *LockHolder, id int64) (*tableLock,
 		err := l.wait(ctx, t)
 		delete(t.arriving, h)
 		if err != nil {
-			l.forget(id)
 			if id == InstanceID {
-				return nil, blockedBy(err, "LOCK INSTANCE FOR BACKUP was run by", change.conn)
+				return blockedBy(err, "LOCK INSTANCE FOR BACKUP was run by", change.conn)
 			}
-			return nil, blockedBy(err, "the table is changed by", change.conn)
+			return blockedBy(err, "the table is changed by", change.conn)
 		}
 	}
 }
@@ -149,30 +143,64 @@ func (l *Locks) Release(h *LockHolder) {
 	if len(h.held) == 0 {
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for id := range h.held {
-		l.unshare(h, id)
+	var awaited []int64
+	h.stripe.mu.Lock()
+	if len(l.tables) > 0 {
+		for id := range h.held {
+			if l.isAwaited(id) {
+				awaited = append(awaited, id)
+			}
+		}
 	}
 	clear(h.held)
+	h.stripe.remove(h)
 	h.epoch.Store(0)
+	h.stripe.mu.Unlock()
+	l.wake(awaited...)
 }
 
 // ReleaseTable gives back one table that h holds.
 func (l *Locks) ReleaseTable(h *LockHolder, id int64) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.unshare(h, id)
+	if _, ok := h.held[id]; !ok {
+		return
+	}
+	h.stripe.mu.Lock()
+	awaited := l.isAwaited(id)
 	if delete(h.held, id); len(h.held) == 0 {
+		h.stripe.remove(h)
 		h.epoch.Store(0)
+	}
+	h.stripe.mu.Unlock()
+	if awaited {
+		l.wake(id)
 	}
 }
 
-func (l *Locks) unshare(h *LockHolder, id int64) {
+// isAwaited reports whether a release of a table has to wake a request. A request that begins to wait later sees the release, because
+// it locks all stripes.
+func (l *Locks) isAwaited(id int64) bool {
 	t := l.tables[id]
-	delete(t.shared, h)
-	t.wake()
-	l.forget(id)
+	return t != nil && t.changed != nil
+}
+
+// wake wakes the requests that wait for tables. The caller must not have locked a stripe.
+func (l *Locks) wake(ids ...int64) {
+	if len(ids) == 0 {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, id := range ids {
+		if t := l.tables[id]; t != nil {
+			t.wake()
+		}
+	}
+}
+
+// nextGeneration ends a generation, and returns it.
+func (l *Locks) nextGeneration() uint64 {
+	l.generation++
+	return l.generation - 1
 }
 
 // Len returns the number of tables that h holds.
@@ -183,7 +211,7 @@ type lockRequest struct {
 	locks *Locks
 	ids   []int64
 	conn  uint64 // whose statement the change is
-	// old is the number of the latest share that the first phase waits for.
+	// old is the latest generation of shares that the first phase waits for.
 	old     uint64
 	closing bool // in the second phase
 	granted bool
@@ -198,7 +226,7 @@ func (l *Locks) request(conn uint64, ids ...int64) *lockRequest {
 	r := &lockRequest{locks: l, conn: conn, ids: slices.Compact(slices.Sorted(slices.Values(ids)))}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r.old = l.shares
+	r.old = l.nextGeneration()
 	for _, id := range r.ids {
 		t := l.lock(id)
 		t.waiting = append(t.waiting, r)
@@ -211,7 +239,7 @@ func (r *lockRequest) open() {
 	l := r.locks
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	r.closing, r.old = false, l.shares
+	r.closing, r.old = false, l.nextGeneration()
 	for _, id := range r.ids {
 		l.tables[id].wake()
 	}
@@ -219,14 +247,7 @@ func (r *lockRequest) open() {
 
 // awaitOld waits for the end of the first phase: for the transactions and changes that had one of the tables at its beginning.
 func (r *lockRequest) awaitOld(ctx context.Context) error {
-	return r.await(ctx, func(t *tableLock) bool {
-		for _, n := range t.shared {
-			if n <= r.old {
-				return false
-			}
-		}
-		return t.exclusive == nil
-	})
+	return r.await(ctx, func(generation uint64) bool { return generation <= r.old })
 }
 
 // close begins the second phase: it keeps newcomers from the tables.
@@ -239,20 +260,17 @@ func (r *lockRequest) close() {
 // take closes the tables, waits until no transaction and no other change has any of them, and takes them.
 func (r *lockRequest) take(ctx context.Context) error {
 	r.close()
-	return r.await(ctx, func(t *tableLock) bool { return t.exclusive == nil && len(t.shared) == 0 })
+	return r.await(ctx, func(uint64) bool { return true })
 }
 
-// await waits until free holds for all tables at the same time. In the second phase it takes them then.
-func (r *lockRequest) await(ctx context.Context, free func(*tableLock) bool) error {
+// await waits until, at the same time, none of the tables has another change or a share of a generation that blocks. In the second
+// phase it takes them then.
+func (r *lockRequest) await(ctx context.Context, blocks func(generation uint64) bool) error {
 	l := r.locks
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for {
-		i := slices.IndexFunc(r.ids, func(id int64) bool { return !free(l.tables[id]) })
-		if i < 0 {
-			break
-		}
-		if err := l.wait(ctx, l.tables[r.ids[i]]); err != nil {
+	for t := r.firstBusy(blocks); t != nil; t = r.firstBusy(blocks) {
+		if err := l.wait(ctx, t); err != nil {
 			return err
 		}
 	}
@@ -268,17 +286,40 @@ func (r *lockRequest) await(ctx context.Context, free func(*tableLock) bool) err
 	return nil
 }
 
+// firstBusy returns a table for which await has to wait, or nil.
+func (r *lockRequest) firstBusy(blocks func(generation uint64) bool) *tableLock {
+	for _, id := range r.ids {
+		if t := r.locks.tables[id]; t.exclusive != nil {
+			return t
+		}
+	}
+	for h := range r.locks.mu.holders() {
+		for id, generation := range h.held {
+			if r.wants(id) && blocks(generation) {
+				return r.locks.tables[id]
+			}
+		}
+	}
+	return nil
+}
+
+func (r *lockRequest) wants(id int64) bool {
+	_, found := slices.BinarySearch(r.ids, id)
+	return found
+}
+
 // blockers are the connections that a request waits for, as far as they are this gateway's.
 func (r *lockRequest) blockers() (conns []uint64) {
 	r.locks.mu.Lock()
 	defer r.locks.mu.Unlock()
 	for _, id := range r.ids {
-		t := r.locks.tables[id]
-		if t.exclusive != nil && t.exclusive != r {
+		if t := r.locks.tables[id]; t.exclusive != nil && t.exclusive != r {
 			conns = append(conns, t.exclusive.conn)
 		}
-		for h, n := range t.shared {
-			if r.closing || n <= r.old {
+	}
+	for h := range r.locks.mu.holders() {
+		for id, generation := range h.held {
+			if r.wants(id) && (r.closing || generation <= r.old) {
 				conns = append(conns, h.conn)
 			}
 		}
@@ -334,12 +375,9 @@ func (t *tableLock) wake() {
 	}
 }
 
-// idleMost bounds the entries of tables that nobody uses. They are used again with the next statement, usually.
-const idleMost = 1000
-
-// forget drops the entry of a table that nobody uses or waits for, if there are many.
+// forget drops the entry of a table that no change has and no request waits for.
 func (l *Locks) forget(id int64) {
-	if t := l.tables[id]; len(l.tables) > idleMost && t != nil && t.exclusive == nil && len(t.waiting) == 0 && len(t.shared) == 0 && len(t.arriving) == 0 {
+	if t := l.tables[id]; t != nil && t.exclusive == nil && len(t.waiting) == 0 && len(t.arriving) == 0 {
 		delete(l.tables, id)
 	}
 }
@@ -363,11 +401,13 @@ func (l *Locks) List() (out []MetadataLock) {
 		for _, r := range t.waiting {
 			out = append(out, MetadataLock{id, r.conn, true, false})
 		}
-		for h := range maps.Keys(t.shared) {
-			out = append(out, MetadataLock{id, h.conn, false, true})
-		}
 		for h := range maps.Keys(t.arriving) {
 			out = append(out, MetadataLock{id, h.conn, false, false})
+		}
+	}
+	for h := range l.mu.holders() {
+		for id := range h.held {
+			out = append(out, MetadataLock{id, h.conn, false, true})
 		}
 	}
 	for request := range l.outside {
@@ -395,12 +435,13 @@ func (l *Locks) listWaiting(request MetadataLock) (done func()) {
 func (l *Locks) waitsFor(changer, conn uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, t := range l.tables {
-		if !slices.ContainsFunc(t.waiting, func(r *lockRequest) bool { return r.conn == changer }) {
+	isChanger := func(r *lockRequest) bool { return r.conn == changer }
+	for h := range l.mu.holders() {
+		if h.conn != conn {
 			continue
 		}
-		for h := range t.shared {
-			if h.conn == conn {
+		for id := range h.held {
+			if t := l.tables[id]; t != nil && slices.ContainsFunc(t.waiting, isChanger) {
 				return true
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -52,6 +53,48 @@ func TestSharedAndExclusiveLocksBlockEachOther(t *testing.T) {
 		require.NoError(t, l.Share(ctx, a, 1))
 		l.Release(a)
 		require.Empty(t, l.List())
+	})
+}
+
+// Holders of all stripes and schema changes exclude each other, and no release fails to wake a change. The race detector checks the
+// exclusion too, because the versions are plain variables.
+func TestStripedHoldersExcludeChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLocks(func() int64 { return 0 })
+		var versions [3]int
+		var running sync.WaitGroup
+		for conn := range uint64(3 * len(l.mu)) {
+			running.Go(func() {
+				h := l.NewHolder(conn)
+				for i := range int64(100) {
+					id := (int64(conn) + i) % int64(len(versions))
+					assert.NoError(t, l.Share(t.Context(), h, id))
+					version := versions[id]
+					runtime.Gosched()
+					assert.Equal(t, version, versions[id])
+					if i%2 == 0 {
+						l.Release(h)
+					} else {
+						l.ReleaseTable(h, id)
+					}
+				}
+			})
+		}
+		for id := range int64(len(versions)) {
+			running.Go(func() {
+				for range 100 {
+					change := l.request(0, id)
+					assert.NoError(t, change.awaitOld(t.Context()))
+					assert.NoError(t, change.take(t.Context()))
+					versions[id]++
+					change.release()
+					runtime.Gosched()
+				}
+			})
+		}
+		running.Wait()
+		require.Empty(t, l.List())
+		require.Empty(t, l.tables)
 	})
 }
 

@@ -38,11 +38,10 @@ func (lm *leaseManager) releaseRetained(now uint64) {
 // duplicate returns a new holder of the shared locks of h.
 func (l *Locks) duplicate(h *LockHolder) *LockHolder {
 	dup := l.NewHolder(h.conn)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for id := range h.held {
-		t := l.tables[id]
-		t.shared[dup], dup.held[id] = t.shared[h], struct{}{}
+	dup.stripe.mu.Lock()
+	defer dup.stripe.mu.Unlock()
+	for id, generation := range h.held {
+		dup.stripe.add(dup, id, generation)
 	}
 	return dup
 }
