@@ -5,6 +5,7 @@ import (
 	"runtime/pprof"
 	"slices"
 	"strconv"
+	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
@@ -21,6 +22,7 @@ import (
 type applyLoop struct {
 	store *Store
 	box   *mailbox[applyTask]
+	busy  atomic.Int64 // nanoseconds in turns; see ApplyMonitor
 
 	batch   *engine.Batch
 	dirty   []*peer          // regions in the batch
@@ -141,10 +143,12 @@ func (l *applyLoop) run() {
 		case <-l.box.wake:
 		}
 		tasks = l.box.take(tasks)
+		begin := l.store.clock.Now()
 		if err := l.turn(tasks); err != nil {
 			l.store.sup.fail(err)
 			return
 		}
+		l.busy.Add(int64(l.store.clock.Now().Sub(begin)))
 	}
 }
 

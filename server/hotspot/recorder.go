@@ -35,10 +35,11 @@ type region struct {
 	samples     sampler
 
 	// Guarded by Recorder.mu.
-	reported Load // totals at the last call of Report
-	seen     Load // totals at the last call of Splits
-	hot      int  // consecutive calls of Splits that found the load above the threshold
-	idle     int  // consecutive calls of Splits that found no load
+	reported  Load // totals at the last call of Report
+	seen      Load // totals at the last call of Splits
+	hot       int  // consecutive calls of Splits that found the load above the threshold
+	saturated int  // those of them in which its apply loop was saturated
+	idle      int  // consecutive calls of Splits that found no load
 }
 
 type counters struct{ queries, keys, bytes atomic.Uint64 }

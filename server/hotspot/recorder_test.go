@@ -15,9 +15,10 @@ import (
 // clients simulates requests to regions at given rates per second.
 type clients struct {
 	*hotspot.Recorder
-	rng   *rand.Rand
-	rows  func(second int) (first, last int) // the key range of the next sampled request
-	local map[uint64]hotspot.Load
+	rng       *rand.Rand
+	rows      func(second int) (first, last int) // the key range of the next sampled request
+	local     map[uint64]hotspot.Load
+	saturated []uint64
 }
 
 func newClients(rows func(second int) (first, last int)) *clients {
@@ -42,11 +43,31 @@ func (c *clients) run(seconds int, rates map[uint64]int) []hotspot.Split {
 				}
 			}
 		}
-		if splits := c.Splits(1, c.local); len(splits) > 0 {
+		if splits := c.Splits(1, c.local, c.saturated); len(splits) > 0 {
 			return splits
 		}
 	}
 	return nil
+}
+
+// A region that saturates its apply loop is split although it has few requests, all of them local, and a small part of the load.
+func TestSplitOfSaturatedRegion(t *testing.T) {
+	c, rates := newClients(nil), map[uint64]int{1: 100, 2: 900}
+	c.local = map[uint64]hotspot.Load{1: {Read: hotspot.Flow{Queries: 100}}}
+	for range 5 { // short bursts
+		c.saturated = []uint64{1}
+		require.Empty(t, c.run(5, rates))
+		c.saturated = nil
+		require.Empty(t, c.run(1, rates))
+	}
+	c.saturated = []uint64{1}
+	splits := c.run(20, rates)
+	require.Len(t, splits, 1)
+	require.EqualValues(t, 1, splits[0].Region)
+	require.True(t, splits[0].Saturated)
+
+	c.SetOptions(hotspot.Options{NoSplits: true})
+	require.Empty(t, c.run(20, rates))
 }
 
 // A region under sustained load is split at the median of its requests, not in the middle of its key range.
@@ -124,7 +145,7 @@ func TestSplitAcrossCommits(t *testing.T) {
 					s.Keep()
 				}
 			}
-			splits = clients.Splits(1, nil)
+			splits = clients.Splits(1, nil, nil)
 		}
 		require.Equal(t, c.splits, len(splits) > 0, "%+v", c)
 	}

@@ -70,19 +70,28 @@ func (s *sampler) drain() []*Sample {
 type Split struct {
 	Region uint64
 	Key    []byte
+	// Saturated reports that the region needs more than one core, so the split pays even if both parts stay on this store.
+	Saturated bool
 }
 
 // Splits evaluates the load since the last call, which was the given number of seconds ago, and returns the regions to split. Call
-// it about once a second. local has the part of the load that comes from sessions in this process.
-func (r *Recorder) Splits(seconds float64, local map[uint64]Load) (out []Split) {
+// it about once a second. local has the part of the load that comes from sessions in this process. saturated lists the regions
+// that their apply loop limits. They count as hot whatever their requests are.
+func (r *Recorder) Splits(seconds float64, local map[uint64]Load, saturated []uint64) (out []Split) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	total, rates, costs := 0.0, r.rates(seconds), make(map[uint64]float64)
 	for id, region := range r.regions {
 		done := rates[id]
 		total += done.Cost()
-		if !r.o.NoSplits && done.Cost() >= r.o.CostMax && !isLocal(local[id].Total(), done.Total()) {
-			region.hot++
+		isHot := done.Cost() >= r.o.CostMax && !isLocal(local[id].Total(), done.Total())
+		if !r.o.NoSplits && (isHot || slices.Contains(saturated, id)) {
+			if region.hot == 0 {
+				region.saturated = 0
+			}
+			if region.hot++; slices.Contains(saturated, id) {
+				region.saturated++
+			}
 			costs[id] = done.Cost()
 		} else if region.hot > 0 {
 			region.hot = 0
@@ -98,8 +107,12 @@ func (r *Recorder) Splits(seconds float64, local map[uint64]Load) (out []Split) 
 		region.hot = 0
 		samples := region.samples.drain()
 		key := findSplitKey(samples)
-		if key != nil && cost >= shareMin*total && (cost >= spanningFactor*r.o.CostMax || !splitsCommits(key, samples)) {
-			out = append(out, Split{id, key})
+		if key == nil {
+			continue
+		}
+		spreads := cost >= shareMin*total && (cost >= spanningFactor*r.o.CostMax || !splitsCommits(key, samples))
+		if isSaturated := region.saturated > hotRounds/2; spreads || isSaturated {
+			out = append(out, Split{id, key, isSaturated})
 		}
 	}
 	slices.SortFunc(out, func(a, b Split) int { return bytes.Compare(a.Key, b.Key) })

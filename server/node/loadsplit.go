@@ -23,6 +23,7 @@ const (
 func (s *Store) splitHotRegions(ctx context.Context) {
 	ticker := clock.NewTicker(loadSplitInterval)
 	defer ticker.Stop()
+	applying := s.raft.NewApplyMonitor()
 	for last, sampled := time.Now(), time.Now(); ; {
 		select {
 		case <-ctx.Done():
@@ -30,10 +31,14 @@ func (s *Store) splitHotRegions(ctx context.Context) {
 		case <-ticker.C:
 		}
 		now := time.Now()
-		seconds := now.Sub(last).Seconds()
+		seconds, saturated := now.Sub(last).Seconds(), applying.Bottlenecks(now.Sub(last))
 		last = now
-		for _, split := range s.load.Splits(seconds, s.opts.demand.rates(seconds)) {
-			s.splitLedRegion(ctx, "load-based split", split.Region, [][]byte{split.Key})
+		for _, split := range s.load.Splits(seconds, s.opts.demand.rates(seconds), saturated) {
+			if split.Saturated {
+				s.splitLedRegion(ctx, "split for a saturated apply loop", split.Region, [][]byte{split.Key})
+			} else if s.isReplicated(split.Region) {
+				s.splitLedRegion(ctx, "load-based split", split.Region, [][]byte{split.Key})
+			}
 		}
 		if d, age := s.opts.demand, now.Sub(sampled); d != nil && (age >= alignSampleAge || age >= alignInterval && d.aligner.IsFull()) {
 			s.alignRegions(ctx, &d.aligner)
@@ -48,15 +53,22 @@ func (s *Store) alignRegions(ctx context.Context, a *hotspot.Aligner) {
 		for i, key := range keys {
 			keys[i] = mvcc.EncodeKey(key)
 		}
-		s.splitLedRegion(ctx, "split for colocation", region, keys)
+		if s.isReplicated(region) {
+			s.splitLedRegion(ctx, "split for colocation", region, keys)
+		}
 	}
 }
 
-// splitLedRegion splits a region if this store leads it. A region with a single replica is not split, because no other store could
-// serve a part of it. It fails if the region has lost one of the keys since they were sampled.
+// isReplicated reports whether a region has several replicas. Otherwise no other store could serve a part of it.
+func (s *Store) isReplicated(regionID uint64) bool {
+	r, ok := s.raft.Region(regionID)
+	return ok && len(r.Region.GetPeers()) > 1
+}
+
+// splitLedRegion splits a region if this store leads it. It fails if the region has lost one of the keys since they were sampled.
 func (s *Store) splitLedRegion(ctx context.Context, what string, id uint64, keys [][]byte) {
 	r, ok := s.raft.Region(id)
-	if !ok || !r.IsLeader || len(r.Region.GetPeers()) < 2 {
+	if !ok || !r.IsLeader {
 		return
 	}
 	if _, err := s.raft.SplitRegion(ctx, storage.Region{ID: id, Epoch: r.Region.RegionEpoch, Term: r.Term}, keys); err != nil {
