@@ -20,6 +20,9 @@ type Sizes struct {
 	ColumnarWorkers int
 	// IngestBytes bounds the pairs that the store's index builds, table copies and restores have in flight.
 	IngestBytes int
+	// ParallelBackfill reports whether index builds and table copies use the store's parallel workers even if the gateway is in the
+	// same process. The gateway's own pipeline copies keys less often, but keeps only two or three cores busy.
+	ParallelBackfill bool
 }
 
 const mib = 1 << 20
@@ -48,5 +51,7 @@ func Of(cores int, memoryBytes int64) Sizes {
 		Compactions:     count(2, 32, 4, 128*mib),
 		ColumnarWorkers: count(1, 32, 2, 1024*mib),
 		IngestBytes:     count(4, 64, 2, 16*ingestUnitBytes) * ingestUnitBytes,
+
+		ParallelBackfill: cores >= 6,
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 func TestSizes(t *testing.T) {
 	minimum := Sizes{ApplyLoops: 2, RaftWorkers: 2, Compactions: 2, ColumnarWorkers: 1, IngestBytes: 64 * mib}
-	large := Sizes{ApplyLoops: 16, RaftWorkers: 4, Compactions: 8, ColumnarWorkers: 16, IngestBytes: 256 * mib}
+	large := Sizes{ApplyLoops: 16, RaftWorkers: 4, Compactions: 8, ColumnarWorkers: 16, IngestBytes: 256 * mib, ParallelBackfill: true}
 	for _, c := range []struct {
 		name   string
 		cores  int
@@ -19,11 +19,11 @@ func TestSizes(t *testing.T) {
 	}{
 		{"one core", 1, 1, minimum},
 		{"two cores with much memory", 2, 1 << 40, minimum},
-		{"many cores with little memory", 64, 256 * mib, minimum},
+		{"many cores with little memory", 64, 256 * mib, Sizes{2, 2, 2, 1, 64 * mib, true}},
 		{"32 cores", 32, 64 << 30, large},
 		{"32 cores without a budget", 32, 0, large},
-		{"limited by memory", 64, 2 << 30, Sizes{16, 8, 16, 2, 128 * mib}},
-		{"upper bounds", 1024, math.MaxInt64, Sizes{64, 8, 32, 32, 1024 * mib}},
+		{"limited by memory", 64, 2 << 30, Sizes{16, 8, 16, 2, 128 * mib, true}},
+		{"upper bounds", 1024, math.MaxInt64, Sizes{64, 8, 32, 32, 1024 * mib, true}},
 	} {
 		require.Equal(t, c.want, Of(c.cores, c.memory), c.name)
 	}
@@ -35,7 +35,9 @@ func TestLargerMachineNeverGetsLess(t *testing.T) {
 			sizes := reflect.ValueOf(Of(cores, memory))
 			for _, larger := range []Sizes{Of(cores+1, memory), Of(cores, 2*memory)} {
 				for i := range sizes.NumField() {
-					require.GreaterOrEqual(t, reflect.ValueOf(larger).Field(i).Int(), sizes.Field(i).Int())
+					if sizes.Field(i).CanInt() {
+						require.GreaterOrEqual(t, reflect.ValueOf(larger).Field(i).Int(), sizes.Field(i).Int())
+					}
 				}
 			}
 		}

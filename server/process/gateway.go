@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/capacity"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
@@ -72,6 +73,7 @@ func startGateway(
 		SlowLog: c.Log.slowLog(c.DataDir), SlowAfter: time.Duration(c.Log.SlowThreshold), Audit: audited,
 		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket, S3: c.Security.s3Policy(),
 		SharedRegionStores: sharedRegionStores, History: admin.online.activity.recorder.Load(),
+		LocalBackfill: capacity.OfProcess(0).ParallelBackfill,
 	})
 	if err != nil {
 		if socket != nil {

@@ -78,6 +78,7 @@ func Start(cluster *node.Cluster, c sqlserver.Config, adjust ...func(*ClientConf
 	c.Scheduler = cluster.Scheduler()
 	c.DataDir, c.Spill, c.Modules, c.Clock = cluster.Dir(), cluster.Spill(), cluster.Modules(), cluster.Clock()
 	c.Backfill, c.AutoIncrement = backfillStores(cluster, c.Logger), cluster.AutoIncrement()
+	c.Backfill.UseLocal = c.LocalBackfill
 	if c.LogBin {
 		if g.changes, err = openBinaryLog(c.GatewayID, cluster, g.Client, c.Logger); err != nil {
 			return nil, errors.Join(fmt.Errorf("SQL gateway: %w", err), g.Client.Close(), etcd.Close())

@@ -110,6 +110,8 @@ type Config struct {
 	Backups *backuptask.Cluster
 	// Backfill lets the stores build the indexes and table copies of DDL jobs; nil: the gateway does it.
 	Backfill *backfill.Stores
+	// LocalBackfill is backfill.Stores.UseLocal, for the assembly that sets Backfill.
+	LocalBackfill bool
 	// AutoIncrement reaches the owner of the AUTO_INCREMENT counters; nil: this gateway is the only one.
 	AutoIncrement autoid.Owner
 	// S3 restricts the endpoints of the s3:// URLs in statements.

@@ -55,13 +55,13 @@ func (d *distribution) remember(s *sample) {
 	slices.SortFunc(d.keyCuts, bytes.Compare)
 }
 
-// canDistribute reports whether stores can convert the job's rows, and any of them runs in another process.
+// canDistribute reports whether stores can convert the job's rows, and have more cores for it than the gateway uses.
 func (c *Copier) canDistribute(ctx context.Context) bool {
 	if c.Stores == nil || c.needsSession() || !c.client.Features().IsFinalized() {
 		return false
 	}
 	_, remote := c.client.ExchangeStores(ctx)
-	return remote
+	return remote || c.Stores.UseLocal
 }
 
 // inStores calls step with workers in the given stores, again if one of them fails. It returns a *storeError if the gateway must do

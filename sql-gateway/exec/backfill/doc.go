@@ -6,5 +6,5 @@
 // the keys, the Copier compares them with the table by checksum. Package catalog schedules the jobs.
 //
 // Stores in other processes do most of the copy and of the first comparison; distribute.go says when and how. They run a Copier
-// too, without a session (worker.go).
+// too, without a session (worker.go). On a large machine, so does a store in the gateway's own process.
 package backfill

@@ -70,6 +70,8 @@ type route struct {
 type Stores struct {
 	Cluster *backuptask.Cluster
 	Logger  *slog.Logger
+	// UseLocal makes the stores work even if all of them are in this process.
+	UseLocal bool
 }
 
 // connect returns connections to the stores that are up, by ID. It does not wait for them.

@@ -132,6 +132,11 @@ func atFirst(op string, do func(call) error) func(call) error {
 	}
 }
 
+func (f *fixture) serveObserved(h node.TaskHost) {
+	h.Registrar = observedRegistrar{h.Registrar, f, h.StoreID}
+	sqlgateway.ServeBackfill(h)
+}
+
 func newFixture(t *testing.T, partBytes int) *fixture {
 	if testing.Short() {
 		t.Skip("runs many DDL jobs on three stores")
@@ -139,10 +144,7 @@ func newFixture(t *testing.T, partBytes int) *fixture {
 	backfill.Shrink(t, partBytes)
 	f := &fixture{memory: executor.NewMemory(2 << 20)} // so little that the keys spill
 	f.watch(nil)
-	f.Cluster = testcluster.Start(t, testcluster.Options{Stores: 3, StoreMemory: f.memory, Backfill: func(h node.TaskHost) {
-		h.Registrar = observedRegistrar{h.Registrar, f, h.StoreID}
-		sqlgateway.ServeBackfill(h)
-	}})
+	f.Cluster = testcluster.Start(t, testcluster.Options{Stores: 3, StoreMemory: f.memory, Backfill: f.serveObserved})
 	f.remote = f.Remote()
 	require.Eventually(t, func() bool {
 		region, _, err := f.Nodes.PD().Region(t.Context(), []byte("t"))
@@ -198,6 +200,24 @@ func text(t *testing.T, db *sql.DB, statements ...string) string {
 func (f *fixture) requireConsistent(t *testing.T, table string) {
 	require.Regexp(t, " OK$", text(t, f.DB, "check table "+table))
 	require.Zero(t, f.Nodes.Spill().Used())
+}
+
+// On a large machine, the only store builds and verifies an index for the gateway in its own process.
+func TestLocalStoreBuildsIndex(t *testing.T) {
+	backfill.Shrink(t, onePart)
+	f := new(fixture)
+	f.watch(nil)
+	f.Cluster = testcluster.Start(t, testcluster.Options{LocalBackfill: true, Backfill: f.serveObserved})
+	f.fill("t", "")
+	f.Exec("alter table t add unique (a), add index (b)")
+	for _, op := range []string{"encode", "ingest", "digest keys"} {
+		calls, _ := f.calls(op)
+		require.Positive(t, calls, op)
+	}
+	opened, _ := f.calls("open")
+	require.Equal(t, 2, opened, "one attempt each to copy and to verify")
+	f.requireConsistent(t, "t")
+	require.ErrorContains(t, exec(f.DB, "alter table t add unique (b(1))"), "Duplicate entry")
 }
 
 // Stores compute the same rows and entries as a gateway, and all of them take part.

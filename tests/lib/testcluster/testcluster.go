@@ -56,6 +56,8 @@ type Options struct {
 	Access authz.Config
 	// Backfill replaces sqlgateway.ServeBackfill, to observe or disturb it.
 	Backfill func(node.TaskHost)
+	// LocalBackfill has the stores build indexes for the cluster's own gateway too, as on a large machine.
+	LocalBackfill bool
 	// Adjust, if set, changes the options of the stores and the placement driver.
 	Adjust func(*node.ClusterOptions)
 }
@@ -98,7 +100,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	require.NoError(t, nodes.WaitReady(ctx))
 	g, err := sqlgateway.Start(nodes, sqlserver.Config{
 		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", GCTick: o.GCTick, Changes: o.Changes, Memory: o.Memory,
-		Compatibility: compat.Settings{Mode: o.Mode},
+		Compatibility: compat.Settings{Mode: o.Mode}, LocalBackfill: o.LocalBackfill,
 	})
 	require.NoError(t, err)
 	c := &Cluster{t: t, options: options, Nodes: nodes, Client: g.Client, Etcd: g.Config.Etcd, Gateway: g.SQL, gateway: g}
