@@ -121,9 +121,9 @@ func newApplyLoop(s *Store) *applyLoop {
 	return &applyLoop{store: s, box: newMailbox[applyTask](), batch: s.data.NewBatch()}
 }
 
-// applyLoopIndex assigns a region to one of n apply loops. It hashes the ID with the finalizer of SplitMix64, because splits allocate
-// IDs in equal steps. The result depends only on the ID, so successive peers of a region share a loop, which orders their tasks.
-// Nothing may assume that two regions share one, including the parts of a split or a merge.
+// applyLoopIndex assigns a region to one of n apply loops. It hashes the ID with the finalizer of SplitMix64, because splits
+// allocate IDs in equal steps. The result depends only on the ID, so successive peers of a region share a loop, which orders their
+// tasks. Nothing may assume that two regions share one, including the parts of a split or a merge.
 func applyLoopIndex(regionID uint64, n int) int {
 	h := (regionID ^ regionID>>30) * 0xbf58476d1ce4e5b9
 	h = (h ^ h>>27) * 0x94d049bb133111eb

@@ -143,6 +143,16 @@ func TestAtomicWriteRejectsAllParts(t *testing.T) {
 	require.Equal(t, []string{"3", "3", "3"}, m.values(""))
 }
 
+// An atomic write reaches regions of different apply loops, which count their time.
+func TestAtomicWriteAcrossApplyLoops(t *testing.T) {
+	m, _ := bootDriven(t, vfs.NewMem(), raftstore.Config{ApplyLoops: 64})
+	defer m.stop()
+	splitInThree(t, m)
+	require.NoError(t, m.putAtomic("", "1"))
+	require.Equal(t, []string{"1", "1", "1"}, m.values(""))
+	require.Eventually(t, func() bool { return raftstore.ApplyTime(m.store) > 0 }, time.Minute, time.Millisecond)
+}
+
 // Regions on different write loops do not share log batches, so they cannot be written atomically.
 func TestAtomicWriteRequiresOneWriteLoop(t *testing.T) {
 	m, _ := bootDriven(t, vfs.NewMem(), raftstore.Config{WriteLoops: 64})

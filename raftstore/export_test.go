@@ -14,6 +14,14 @@ func IsLazy(s storage.Snapshot) bool {
 	return is
 }
 
+// ApplyTime returns the time that the apply loops have spent in turns.
+func ApplyTime(s *Store) (nanos int64) {
+	for _, l := range s.applyLoops {
+		nanos += l.busy.Load()
+	}
+	return nanos
+}
+
 // KnowsFull tells whether a store has heard that another's disk is full.
 func KnowsFull(s *Store, store uint64) bool { return s.health.usageOf(store) != 0 }
 

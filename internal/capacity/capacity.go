@@ -30,8 +30,7 @@ const mib = 1 << 20
 // ingestUnitBytes is the size of the pairs in one SSTable.
 const ingestUnitBytes = 16 * mib
 
-// OfProcess returns the sizes for the cores of this process, which are GOMAXPROCS. memoryBytes is the store's budget, or 0 if it has
-// none.
+// OfProcess returns the sizes for the cores of this process, which are GOMAXPROCS. See Of.
 func OfProcess(memoryBytes int64) Sizes { return Of(runtime.GOMAXPROCS(0), memoryBytes) }
 
 // Of returns the sizes for a number of cores. memoryBytes is the store's budget, or 0 if it has none.

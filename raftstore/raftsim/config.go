@@ -7,8 +7,8 @@ import (
 	"github.com/scree-db/scree/raftstore"
 )
 
-// applyLoopCounts are the choices of RandomConfig. With few loops, regions share batches. With many, the parts of a split or a merge
-// nearly always apply independently.
+// applyLoopCounts are the choices of RandomConfig. With few loops, regions share batches. With many, the parts of a split or a
+// merge nearly always apply independently.
 var applyLoopCounts = []int{1, 2, 2, 3, 4, 8, 16, 64}
 
 // RandomConfig draws the configuration of stores, so that no test depends on how their periods and limits relate to each other.
