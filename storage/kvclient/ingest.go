@@ -73,14 +73,14 @@ const (
 	// sstableBytesMin and sstableBytesMax bound the size of the pairs that go into one SSTable.
 	sstableBytesMin = 1 << 20
 	sstableBytesMax = 16 << 20
-	// ingestsMax is the maximum number of SSTables that are built and replicated concurrently. Each first uses a core and then
-	// waits for disks.
-	ingestsMax = 4
+	// ingestsAtOnce is the number of SSTables that an ingestion builds and replicates concurrently on up to eight cores. Each first
+	// uses a core and then waits for disks. A larger machine has one for every two cores, within Options.IngestBytes.
+	ingestsAtOnce = 4
 )
 
 // sstableBytes returns the size of the pairs that go into one SSTable.
 func (o *Options) sstableBytes() int {
-	return min(max(o.IngestBytes/ingestsMax, sstableBytesMin), sstableBytesMax)
+	return min(max(o.IngestBytes/ingestsAtOnce, sstableBytesMin), sstableBytesMax)
 }
 
 var errCannotIngest = errors.New("the store does not support ingestion")
@@ -136,7 +136,7 @@ var ingestBatches = sync.Pool{New: func() any { return new(kvbatch.Pairs) }}
 func (c *Client) NewIngestion(ctx context.Context, ts uint64) *Ingestion {
 	in := &Ingestion{c: c, ts: ts}
 	in.g, in.ctx = errgroup.WithContext(ctx)
-	in.g.SetLimit(min(c.opts.Concurrency, ingestsMax))
+	in.g.SetLimit(max(min(c.opts.Concurrency, ingestsAtOnce), c.opts.Concurrency/4))
 	return in
 }
 
