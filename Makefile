@@ -63,7 +63,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults overloads node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo serial judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels duckdb duckdb-update duckdb-driver tpcds debian
+.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults overloads node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo serial judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels mysqld duckdb duckdb-update duckdb-driver tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -233,7 +233,8 @@ bench-analytics: release bin/bench ## the analytical sets beside DuckDB, with an
 	if $(MAKE) debian; then $(ANALYTICS) -set debian && $(ANALYTICS) -set languages; fi
 	bin/bench -reports bin/reports -publish docs/reference/performance.md
 
-bench: release tools bin/bench ## Scree beside MariaDB, Galera and DuckDB; rewrites the tables and the chart of performance.md
+bench: release tools bin/bench ## Scree beside MariaDB, MySQL, Galera and DuckDB; rewrites the tables and the chart of performance.md
+	-$(MAKE) mysqld
 	bin/bench $(OLTP) $(PUBLISH) one-process
 	bin/bench $(OLTP) -topology nodes -spread -split $(PUBLISH) nodes
 	bin/bench $(OLTP) -topology nodes -spread -split -delay 1ms -workloads 'write_only|tpcc' -connections 8 $(PUBLISH) distant-nodes
@@ -288,6 +289,9 @@ pgo: build tools ## record the CPU profile by which releases are optimized (need
 serial: build tools ## the share of a node's CPU time in single goroutines and mutexes (needs sysbench); tools/serial.sh has the options
 	$(GO) build -o bin/serial ./tests/cmd/serial
 	tools/serial.sh
+
+mysqld: ## MySQL 8.4's server from conda-forge, for benchmarks (needs micromamba)
+	[ -x bin/.mysql/bin/mysqld ] || micromamba create -q -y -p $(CURDIR)/bin/.mysql -c conda-forge 'mysql-server=8.4'
 
 duckdb: ## DuckDB's command-line program from conda-forge, for tests and benchmarks (needs micromamba); DUCKDB=path names another
 	[ -x $(DUCKDB) ] || micromamba create -q -y -p $(CURDIR)/bin/.duckdb -c conda-forge duckdb-cli

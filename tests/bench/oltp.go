@@ -32,6 +32,7 @@ type oltpOptions struct {
 	split       bool          // the tables have at least 16 regions
 	delay       time.Duration // of a round trip between nodes
 	galera      string        // path of the wsrep provider
+	mysqld      string        // path of MySQL's server
 }
 
 func (o *oltpOptions) register(fs *flag.FlagSet) {
@@ -42,6 +43,7 @@ func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp, -capacity or -shapes that match this regular "+
 		"expression, such as 'write|tpcc'")
 	fs.StringVar(&o.galera, "galera", "/usr/lib/galera/libgalera_smm.so", "Galera's library, for -oltp -topology production")
+	fs.StringVar(&o.mysqld, "mysqld", "bin/.mysql/bin/mysqld", "MySQL 8.4, the second peer of -oltp in one process; empty: none")
 	fs.IntVar(&o.rounds, "rounds", 1, "alternating runs of each workload of -oltp or -capacity, whose medians count")
 	fs.BoolVar(&o.spread, "spread", false, "with -oltp -topology nodes, connect to all nodes of Scree and Galera")
 	fs.BoolVar(&o.split, "split", false,
@@ -149,9 +151,13 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 		defer func() { err = errors.Join(err, s.stop()) }()
 	}
 	var t table
-	t.head("workload", "connections", "per second", "ratio", "p99, ms", "ratio", "CPU, ms", "ratio")
+	var peers []string
+	for _, s := range servers[1:] {
+		peers = append(peers, s.name())
+	}
+	t.head(oltpHeader(peers)...)
 	fmt.Fprintf(w, "%s: medians of %d runs of %s, with ratios to %s; CPU time is that of all processes for one transaction\n\n%s",
-		servers[0].name(), o.oltp.rounds, o.oltp.length, servers[len(servers)-1].name(), &t)
+		servers[0].name(), o.oltp.rounds, o.oltp.length, cmp.Or(strings.Join(peers, " and "), "no peer"), &t)
 	for _, l := range o.suites() {
 		for _, size := range l.sizes {
 			if err := l.measure(ctx, o, w, servers, size); err != nil {
@@ -162,7 +168,46 @@ func measureOLTP(ctx context.Context, o *options, w io.Writer, servers []server)
 	return nil
 }
 
-// measureSingleOLTP is measureOLTP for one process and MariaDB, or for one process with and without a binary log.
+// oltpFigures are the columns of a result. Each is followed by its ratio to each peer.
+var oltpFigures = []struct {
+	title    string
+	decimals int
+	of       func(result) float64
+}{
+	{"per second", 0, func(r result) float64 { return r.rate }},
+	{"p99, ms", 1, func(r result) float64 { return r.p99 }},
+	{"CPU, ms", 2, func(r result) float64 { return r.cpu }},
+}
+
+// oltpHeader returns the titles of the table of measureOLTP. They name the peers only if there are several.
+func oltpHeader(peers []string) []string {
+	titles := []string{"workload", "connections"}
+	for _, figure := range oltpFigures {
+		if titles = append(titles, figure.title); len(peers) <= 1 {
+			titles = append(titles, "ratio")
+			continue
+		}
+		for _, peer := range peers {
+			titles = append(titles, "to "+peer)
+		}
+	}
+	return titles
+}
+
+// oltpCells returns the figures of own and their ratios to those of peers, in the order of oltpHeader.
+func oltpCells(own result, peers []result) (cells []string) {
+	for _, figure := range oltpFigures {
+		if cells = append(cells, fixed(figure.of(own), figure.decimals)); len(peers) == 0 {
+			cells = append(cells, ratioCell(0))
+		}
+		for _, peer := range peers {
+			cells = append(cells, ratioCell(figure.of(own)/figure.of(peer)))
+		}
+	}
+	return cells
+}
+
+// measureSingleOLTP is measureOLTP for one process, MariaDB and MySQL, or for one process with and without a binary log.
 func measureSingleOLTP(ctx context.Context, o *options, w io.Writer, dir string) error {
 	scree, err := newScree(o.scree, filepath.Join(dir, "scree"))
 	if err != nil {
@@ -176,12 +221,18 @@ func measureSingleOLTP(ctx context.Context, o *options, w io.Writer, dir string)
 		logged.label = "Scree with --log-bin"
 		return measureOLTP(ctx, o, w, []server{logged, scree})
 	}
-	peer := newMariaDB(o.mariadbd, filepath.Join(dir, "mariadb"), o.mariadbPortAt(0))
-	if peer == nil {
+	servers := []server{scree}
+	if peer := newMariaDB(o.mariadbd, filepath.Join(dir, "mariadb"), o.mariadbPortAt(0)); peer != nil {
+		servers = append(servers, peer)
+	} else {
 		log.Printf("MariaDB is left out, as there is no program %q", o.mariadbd)
-		return measureOLTP(ctx, o, w, []server{scree})
 	}
-	return measureOLTP(ctx, o, w, []server{scree, peer})
+	if peer := newMySQL(o.oltp.mysqld, filepath.Join(dir, "mysql")); peer != nil {
+		servers = append(servers, peer)
+	} else {
+		log.Printf("MySQL is left out, as there is no program %q", o.oltp.mysqld)
+	}
+	return measureOLTP(ctx, o, w, servers)
 }
 
 // measureReplicatedOLTP is measureOLTP for a cluster of processes and a Galera cluster.
@@ -297,7 +348,7 @@ func execute(ctx context.Context, s server, statement string) error {
 	return errors.Join(err, db.Close())
 }
 
-// compare runs a workload on each server, and prints the first server's figures with their ratios to the last one's.
+// compare runs a workload on each server, and prints the first server's figures with their ratios to those of the others.
 func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []server, name string, size, connections int) error {
 	runs := make([][]result, len(servers))
 	for range o.oltp.rounds {
@@ -310,19 +361,15 @@ func (l *suite) compare(ctx context.Context, o *options, w io.Writer, servers []
 			runs[i] = append(runs[i], r)
 		}
 	}
-	own, peer := medianResult(runs[0]), medianResult(runs[len(runs)-1])
-	ratio := func(a, b float64) string {
-		if len(servers) == 1 {
-			return ratioCell(0)
-		}
-		return ratioCell(a / b)
+	medians := make([]result, len(runs))
+	for i := range runs {
+		medians[i] = medianResult(runs[i])
 	}
 	label := strings.TrimPrefix(name, "oltp_")
 	if len(l.sizes) > 1 {
 		label += fmt.Sprintf(", %d %s", size, l.size)
 	}
-	fmt.Fprint(w, new(table).line(label, strconv.Itoa(connections), fixed(own.rate, 0), ratio(own.rate, peer.rate),
-		fixed(own.p99, 1), ratio(own.p99, peer.p99), fixed(own.cpu, 2), ratio(own.cpu, peer.cpu)))
+	fmt.Fprint(w, new(table).line(append([]string{label, strconv.Itoa(connections)}, oltpCells(medians[0], medians[1:])...)...))
 	if l.check == nil {
 		return nil
 	}

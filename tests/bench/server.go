@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -127,6 +128,30 @@ func newMariaDB(binary, dir string, port int) *process {
 		out, err := exec.Command("mariadb-install-db", "--no-defaults", "--datadir="+dir, "--user="+account.Username,
 			"--auth-root-authentication-method=normal").CombinedOutput()
 		if err != nil {
+			return fmt.Errorf("%w: %s", err, bytes.TrimSpace(out))
+		}
+		return nil
+	}
+	return p
+}
+
+// newMySQL is a throwaway MySQL 8.4 with the cache, log size and durability of newMariaDB, or nil if there is none. Like MariaDB by
+// default, it has no binary log, no Performance Schema and no TLS.
+func newMySQL(binary, dir string) *process {
+	if _, err := exec.LookPath(binary); err != nil {
+		return nil
+	}
+	account, err := user.Current()
+	if err != nil {
+		return nil
+	}
+	port, storage := freePort(), []string{"--no-defaults", "--user=" + account.Username, "--datadir=" + dir}
+	p := &process{label: "MySQL", mysql: port, binary: binary, env: []string{"TZ=" + serverZone}, args: slices.Concat(storage, []string{
+		"--socket=" + filepath.Join(dir, "s.sock"), "--port=" + strconv.Itoa(port), "--bind-address=127.0.0.1", "--mysqlx=OFF",
+		"--local-infile=1", "--max-connections=1000", "--skip-log-bin", "--performance-schema=OFF", "--tls-version=",
+		"--innodb-buffer-pool-size=4G", "--innodb-flush-log-at-trx-commit=1", "--innodb-redo-log-capacity=1G"})}
+	p.prepare = func() error {
+		if out, err := exec.Command(binary, append(storage, "--initialize-insecure")...).CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, bytes.TrimSpace(out))
 		}
 		return nil
