@@ -104,11 +104,11 @@ func (m *Manager) announceSpace(ctx context.Context, space KeySpace, unreachable
 	followers, rows := m.followersOf(space)
 	m.mu.Lock()
 	s, now := m.spaces[space], m.host.Now()
-	if s == nil || rows == 0 || rows < preparedRows && !s.isScanned(now) && len(s.indexes) == 0 {
+	if s == nil || rows == 0 || rows < preparedRows && !s.wasScanned(now) && len(s.indexes) == 0 {
 		m.mu.Unlock()
 		return
 	}
-	current := sentColumns{columns: s.columns, indexes: s.indexes, scanned: now.Sub(s.scanned) < ScannedFor, at: now}
+	current := sentColumns{columns: s.columns, indexes: s.indexes, scanned: s.expectsScan(now), at: now}
 	state, sent := s.followers, map[uint64]sentColumns{} // only this goroutine uses the maps
 	s.followers = followerState{sent: sent}
 	m.mu.Unlock()

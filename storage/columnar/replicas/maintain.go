@@ -135,19 +135,19 @@ func (m *Manager) backgroundTask(p partRange, columns []columnar.ColumnKey, shar
 // loadJobs returns a job for each part that lacks segments, columns or indexes, or has detached segments. Parts that this store
 // leads come first. It also forgets the state that is no longer needed.
 func (m *Manager) loadJobs(spaces map[KeySpace]*spaceState, proceed func() bool) (jobs []job) {
-	now, present := m.host.Now(), map[partID]bool{}
+	now, idle, present := m.host.Now(), !m.isBusy(), map[partID]bool{}
 	for _, space := range slices.SortedFunc(maps.Keys(spaces), KeySpace.compare) {
 		s, all := spaces[space], space.bounds()
 		segments := m.store.Segments(all.Start, all.End)
 		rank, share, rowsMin := rankLoad, shareSpare, m.opts.RowsMin
-		if s.isInUse(now) {
+		if s.wasScanned(now) || len(s.indexes) > 0 {
 			rank, share = rankScannedLoad, shareScanned
 		}
 		if len(segments) > 0 {
 			rowsMin = 1
 		}
 		// A key space that is not scanned may have been detached because of its writes. It stays so at least while they go on.
-		postponed := rank == rankLoad && (m.isBusy() || s.isSuspended(now)) && slices.ContainsFunc(segments, isDetached)
+		postponed := !s.isInUse(now, idle) && (!idle || s.isSuspended(now)) && slices.ContainsFunc(segments, isDetached)
 		before := len(jobs)
 		for _, p := range m.partsOf(space) {
 			t := m.backgroundTask(p, s.columns, share)

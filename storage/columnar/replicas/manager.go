@@ -65,22 +65,58 @@ type spaceState struct {
 	requested        time.Time // of version
 	// scanned is the time of the last large scan here, and scannedElsewhere that of the last leader's report of one.
 	scanned, scannedElsewhere time.Time
-	followers                 followerState
+	// scannedSince is the first of the scans up to scanned that are less than ScannedFor apart.
+	scannedSince time.Time
+	followers    followerState
 	// suspended is when the idle store last detached a segment for lack of memory; zero if a check has been requested since.
 	suspended time.Time
 }
 
-// ScannedFor is how long after a scan a key space counts as being scanned.
+// ScannedFor is how long after a scan a key space counts as being scanned on an idle store.
 const ScannedFor = time.Hour
 
-func (s *spaceState) isScanned(now time.Time) bool {
-	return s != nil && (now.Sub(s.scanned) < ScannedFor || now.Sub(s.scannedElsewhere) < ScannedFor)
+// Upkeep takes CPU time from the requests of a busy store, and pays off only at the next scan. Such a store expects that scan for
+// expectationFactor times as long as scans have been recurring, within [expectationMin, ScannedFor]. A single report or consistency
+// check thus costs transactions seconds of upkeep, and a dashboard keeps its tables up to date from its second refresh on.
+const (
+	expectationFactor = 4
+	expectationMin    = 10 * time.Second
+	// reportValidFor is how long a busy follower expects scans after its leader's report. The leader repeats it sooner.
+	reportValidFor = 2 * announceAgain
+)
+
+// recordScan records a large scan on this store.
+func (s *spaceState) recordScan(now time.Time) {
+	if now.Sub(s.scanned) >= ScannedFor {
+		s.scannedSince = now
+	}
+	s.scanned = now
 }
+
+// expectsScan reports whether the scans on this store are likely to continue.
+func (s *spaceState) expectsScan(now time.Time) bool {
+	recurring := min(s.scanned.Sub(s.scannedSince), ScannedFor/expectationFactor)
+	return now.Sub(s.scanned) < max(expectationFactor*recurring, expectationMin)
+}
+
+// isScanned reports whether a key space counts as being scanned, on a store that is idle or busy.
+func (s *spaceState) isScanned(now time.Time, idle bool) bool {
+	switch {
+	case s == nil:
+		return false
+	case idle:
+		return now.Sub(s.scanned) < ScannedFor || now.Sub(s.scannedElsewhere) < ScannedFor
+	}
+	return s.expectsScan(now) || now.Sub(s.scannedElsewhere) < reportValidFor
+}
+
+// wasScanned reports whether a key space has been scanned within ScannedFor. It decides on costs that do not grow with the writes.
+func (s *spaceState) wasScanned(now time.Time) bool { return s.isScanned(now, true) }
 
 // isInUse reports whether the segments of a key space must stay attached and merged. Searches of a vector index count as scans at
 // all times, because only merged rows are in the index.
-func (s *spaceState) isInUse(now time.Time) bool {
-	return s != nil && (s.isScanned(now) || len(s.indexes) > 0)
+func (s *spaceState) isInUse(now time.Time, idle bool) bool {
+	return s != nil && (s.isScanned(now, idle) || len(s.indexes) > 0)
 }
 
 // suspendedFor is how long segments that are not being scanned stay detached. Attaching them reads the row store, and their
@@ -186,7 +222,7 @@ func (m *Manager) NoteScan(spaces []KeySpace, columns []columnar.ColumnKey, c Sc
 		return
 	}
 	for _, space := range spaces {
-		m.addColumns(space, columns, c.RowsFromRows >= uint64(m.opts.RowsMin)).scanned = m.host.Now()
+		m.addColumns(space, columns, c.RowsFromRows >= uint64(m.opts.RowsMin)).recordScan(m.host.Now())
 	}
 }
 

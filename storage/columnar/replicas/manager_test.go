@@ -45,3 +45,35 @@ func TestKeySpacesAreBounded(t *testing.T) {
 	}
 	require.Len(t, m.spaces, spacesMax)
 }
+
+func TestBusyStoreExpectsScansThatRecur(t *testing.T) {
+	for name, c := range map[string]struct {
+		gaps []time.Duration // between scans
+		want time.Duration   // after the last one
+	}{
+		"one scan":         {nil, expectationMin},
+		"a burst":          {[]time.Duration{time.Second, time.Second}, expectationMin},
+		"a dashboard":      {[]time.Duration{time.Minute, time.Minute}, 8 * time.Minute},
+		"rare scans":       {[]time.Duration{50 * time.Minute}, ScannedFor},
+		"a nightly report": {[]time.Duration{time.Minute, 24 * time.Hour}, expectationMin},
+	} {
+		now, s := time.Unix(1e9, 0), new(spaceState)
+		s.recordScan(now)
+		for _, gap := range c.gaps {
+			now = now.Add(gap)
+			s.recordScan(now)
+		}
+		require.True(t, s.isScanned(now.Add(c.want-1), false), name)
+		require.False(t, s.isScanned(now.Add(c.want), false), name)
+		require.True(t, s.isScanned(now.Add(ScannedFor-1), true), name)
+		require.False(t, s.isScanned(now.Add(ScannedFor), true), name)
+	}
+}
+
+func TestBusyFollowerExpectsScansWhileTheyAreReported(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	s := &spaceState{scannedElsewhere: now}
+	require.True(t, s.isScanned(now.Add(announceAgain+announceTimeout), false))
+	require.False(t, s.isScanned(now.Add(reportValidFor), false))
+	require.True(t, s.isScanned(now.Add(reportValidFor), true))
+}

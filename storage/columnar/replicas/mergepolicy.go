@@ -103,7 +103,7 @@ func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank job
 	changed := max(g.DeltaRows, g.DeltaValues-g.DeltaLocks)
 	rows := float64(max(g.Rows, p.m.store.SegmentRows()/rowsMinDivisor, 1))
 	part := float64(changed) / rows
-	quiet, scanned, inUse := changed == 0 || p.isQuiet(g), s.isScanned(p.now), s.isInUse(p.now)
+	quiet, scanned, inUse := changed == 0 || p.isQuiet(g), s.isScanned(p.now, p.idle), s.isInUse(p.now, p.idle)
 	stagger := 1 + float64(crc32.ChecksumIEEE(g.Start))/math.MaxUint32
 	switch {
 	case !inUse && !p.idle && (isCostly(g, rows) || p.urgent && changed+g.DeltaLocks > 0),
@@ -196,7 +196,7 @@ func (p *mergePolicy) appendMerge(jobs []job, j job, g *columnar.SegmentInfo, en
 		}
 		m.mu.Lock()
 		s := m.spaces[space]
-		scanned := s.isScanned(m.host.Now())
+		scanned := s.wasScanned(m.host.Now())
 		if s != nil { // scans may have added columns since the round began
 			t.columns = append([]columnar.ColumnKey{}, s.columns...) // nil would keep all
 		}

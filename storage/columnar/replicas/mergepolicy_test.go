@@ -28,7 +28,7 @@ func TestMergeRules(t *testing.T) {
 		g                                 segment
 		indexed                           bool
 		scanned, pressure, idle, noBudget bool
-		quiet                             time.Duration
+		quiet, sinceScan                  time.Duration
 		want                              *merge
 	}{
 		"unchanged":               {scanned: true, idle: true, pressure: true, quiet: time.Hour},
@@ -46,26 +46,30 @@ func TestMergeRules(t *testing.T) {
 		"costly":                  {g: segment{Changes: rows/16 + 1}, want: detach},
 		"below costly":            {g: segment{Changes: rows / 16}},
 		"costly, scanned":         {g: segment{Changes: rows}, scanned: true},
-		"costly, idle":            {g: segment{Changes: rows}, idle: true},
-		"costly, indexed":         {g: segment{Changes: rows}, indexed: true},
-		"costlier to attach":      {g: segment{Changes: 2 * rows, CaughtUp: rows}},
-		"tiny segment":            {g: segment{Rows: 10, DeltaRows: 10}, scanned: true},
-		"trickle":                 {g: segment{DeltaRows: rows / 32}, scanned: true, want: optional},
-		"below trickle":           {g: segment{DeltaRows: rows/64 - 1}, scanned: true},
-		"idle":                    {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime, want: optional},
-		"idle, changed recently":  {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime - 1},
-		"idle, no budget":         {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime, noBudget: true},
-		"idle, locked":            {g: segment{DeltaRows: 1, DeltaLocks: 1}, scanned: true, idle: true, quiet: quietTime},
-		"quiet, but busy":         {g: segment{DeltaRows: 1}, scanned: true, quiet: quietTime},
-		"idle, indexed":           {g: segment{DeltaRows: 1}, indexed: true, idle: true, quiet: quietTime, want: optional},
-		"urgent, idle, indexed":   {g: segment{DeltaRows: 1}, indexed: true, pressure: true, idle: true, want: urgent},
-		"urgent, indexed":         {g: segment{DeltaRows: 1}, indexed: true, pressure: true, want: urgent},
-		"idle, clipped":           {g: segment{Clipped: true}, idle: true, want: optional},
-		"idle, unused column":     {g: segment{Columns: []columnar.ColumnKey{"dropped"}}, idle: true, want: optional},
+		"costly, scanned once":    {g: segment{Changes: rows, DeltaRows: 800}, scanned: true, sinceScan: time.Minute, want: detach},
+		"idle, scanned once": {
+			g: segment{DeltaRows: 1}, scanned: true, sinceScan: time.Minute, idle: true, quiet: quietTime, want: optional,
+		},
+		"costly, idle":           {g: segment{Changes: rows}, idle: true},
+		"costly, indexed":        {g: segment{Changes: rows}, indexed: true},
+		"costlier to attach":     {g: segment{Changes: 2 * rows, CaughtUp: rows}},
+		"tiny segment":           {g: segment{Rows: 10, DeltaRows: 10}, scanned: true},
+		"trickle":                {g: segment{DeltaRows: rows / 32}, scanned: true, want: optional},
+		"below trickle":          {g: segment{DeltaRows: rows/64 - 1}, scanned: true},
+		"idle":                   {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime, want: optional},
+		"idle, changed recently": {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime - 1},
+		"idle, no budget":        {g: segment{DeltaRows: 1}, scanned: true, idle: true, quiet: quietTime, noBudget: true},
+		"idle, locked":           {g: segment{DeltaRows: 1, DeltaLocks: 1}, scanned: true, idle: true, quiet: quietTime},
+		"quiet, but busy":        {g: segment{DeltaRows: 1}, scanned: true, quiet: quietTime},
+		"idle, indexed":          {g: segment{DeltaRows: 1}, indexed: true, idle: true, quiet: quietTime, want: optional},
+		"urgent, idle, indexed":  {g: segment{DeltaRows: 1}, indexed: true, pressure: true, idle: true, want: urgent},
+		"urgent, indexed":        {g: segment{DeltaRows: 1}, indexed: true, pressure: true, want: urgent},
+		"idle, clipped":          {g: segment{Clipped: true}, idle: true, want: optional},
+		"idle, unused column":    {g: segment{Columns: []columnar.ColumnKey{"dropped"}}, idle: true, want: optional},
 	} {
 		now, s := time.Unix(1e9, 0), new(spaceState)
 		if c.scanned {
-			s.scanned = now
+			s.recordScan(now.Add(-c.sinceScan))
 		}
 		if c.indexed {
 			s.indexes = make([]columnar.VectorIndex, 1)
