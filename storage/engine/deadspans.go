@@ -281,6 +281,21 @@ func (i *iterator) FindDead(key []byte, ts uint64) (lower, upper []byte, found b
 	return s.lower[1:], s.upper[1:], true
 }
 
+var _ storage.DeadSpanFinder = (*pointIterator)(nil)
+
+// FindDead implements storage.DeadSpanFinder.
+func (i *pointIterator) FindDead(key []byte, ts uint64) (lower, upper []byte, found bool) {
+	e := i.s.e
+	if !e.fastPaths.enabled(DeadSpans) {
+		return nil, nil, false
+	}
+	s, found := e.dead.find(familyKey(nil, storage.CFWrite, key), i.s.view.number, ts)
+	if !e.fastPaths.answered(DeadSpans, found) {
+		return nil, nil, false
+	}
+	return s.lower[1:], s.upper[1:], true
+}
+
 // ReportDead implements storage.DeadSpans.
 func (i *iterator) ReportDead(lower, upper []byte, ts uint64) {
 	if i.dead != nil && bytes.Compare(lower, upper) < 0 {

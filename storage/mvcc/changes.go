@@ -20,8 +20,9 @@ type Change struct {
 // key. It fails with a *LockedError at a lock whose transaction may commit at or below to. It reads through the locks of the
 // transactions in ReadOptions.AccessLocks, so the changes of a large transaction are available before its locks are resolved.
 //
-// The scan skips the SSTables that have no version above from, but steps over all versions in memtables. If that has cost much,
-// later scans of the range take their keys from a storage.VersionLog, and cost only as much as their changes.
+// The scan skips the SSTables that have no version above from, and the storage.DeadSpans that were dead at from. It steps over
+// all other versions in memtables. If that has cost much, later scans of the range take their keys from a storage.VersionLog, and
+// cost only as much as their changes.
 type ChangeScanner struct {
 	// Skip, if not nil, reports whether to skip the changes of an encoded user key, and returns the key to seek to in that case. It
 	// keeps ownership of next.
@@ -154,6 +155,9 @@ func (s *ChangeScanner) writeChange() (c Change, ok bool, err error) {
 		s.target = next
 		return c, false, nil
 	}
+	if ts <= s.from {
+		s.skipDeadSpan(encoded)
+	}
 	if ts <= s.from || ts > s.to {
 		return c, false, nil
 	}
@@ -167,6 +171,16 @@ func (s *ChangeScanner) writeChange() (c Change, ok bool, err error) {
 	c, err = s.change(encoded, &w, ts-1)
 	c.CommitTS = ts
 	return c, err == nil, err
+}
+
+// skipDeadSpan is called at an old version. At intervals it seeks past the dead span around its key, which has no change above from.
+// The head of a queue has all consumed keys in one, and no log covers a range that grows with each of them.
+func (s *ChangeScanner) skipDeadSpan(encoded []byte) {
+	if spans, ok := s.unlogged.(storage.DeadSpanFinder); ok && s.old%deadLookupKeys == 0 {
+		if _, upper, found := spans.FindDead(encoded, s.from); found {
+			s.target = upper
+		}
+	}
 }
 
 // change returns the change that w makes to the value at the timestamp before.

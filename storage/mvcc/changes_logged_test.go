@@ -154,3 +154,24 @@ func TestLogStartsDuringCommits(t *testing.T) {
 		require.NoError(t, snap.Close())
 	}
 }
+
+// A consumer checks the range from the start of its queue to the job that it has found. That costs the same however many jobs
+// were deleted before, and finds the deletes in its interval although they are in a dead span.
+func TestChangesSkipConsumedKeys(t *testing.T) {
+	const jobs, behind = 600, 40
+	q := newQueue(t)
+	q.write(WritePut, 0, jobs)
+	for n := range jobs - 1 {
+		q.write(WriteDelete, n, n+1)
+		q.first(q.snapshot(), ReadOptions{TS: q.ts})
+		snap := q.snapshot()
+		list, s := q.changesIn(snap, 0, n+2, q.ts, TSMax-1)
+		require.Empty(t, list)
+		require.Less(t, s.old, 2*logAfterOld, "job %d", n)
+		if n > behind {
+			list, _ = q.changesIn(snap, 0, n+2, q.ts-2*behind, TSMax-1)
+			require.Len(t, list, behind, "job %d", n)
+		}
+		require.NoError(t, snap.Close())
+	}
+}
