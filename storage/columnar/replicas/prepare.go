@@ -41,9 +41,9 @@ type Read struct {
 }
 
 // requestTask returns a task for a part of the read's region, for which the request waits.
-func (m *Manager) requestTask(read Read, space KeySpace) *task {
+func (m *Manager) requestTask(read Read, part partRange) *task {
 	return &task{
-		m: m, partRange: newPartRange(read.Snap.Region(), space), readTS: read.TS,
+		m: m, partRange: part, readTS: read.TS,
 		columns: missing(read.Columns, []columnar.ColumnKey{columnar.NoColumn}),
 		pacer:   buildPacer{m: m, request: read.Context, share: shareFull},
 	}
@@ -68,7 +68,7 @@ func (t *task) loadNow(ctx context.Context, snap storage.Snapshot, rowsMin int64
 // it has been loaded, so the first queries then find a columnar replica. The analysis itself also runs faster.
 func (m *Manager) PrepareAnalysis(ctx context.Context, read Read, spaces []KeySpace) error {
 	for _, space := range spaces {
-		t := m.requestTask(read, space)
+		t := m.requestTask(read, newPartRange(read.Snap.Region(), space))
 		t.preemptible = true
 		if _, err := t.loadNow(ctx, read.Snap, m.opts.RowsMin); err != nil {
 			return err
@@ -110,7 +110,12 @@ func (m *Manager) PrepareScan(
 	if read.Context.GetStaleRead() || read.TS < m.host.SafePoint() {
 		return false, nil
 	}
-	t, rowsMin := m.requestTask(read, space), max(m.opts.RowsMin, preparedRows)
+	part := newPartRange(read.Snap.Region(), space)
+	whole := read.Unlimited && bytes.Compare(kr.Start, part.start) <= 0 && bytes.Compare(kr.End, part.end) >= 0
+	if !whole && !read.Lowered && !plan.Detached {
+		return false, nil
+	}
+	t, rowsMin := m.requestTask(read, part), max(m.opts.RowsMin, preparedRows)
 	if read.Lowered {
 		rowsMin = smallPartRows
 		large, err := hasRows(read.Snap, t.start, t.end, t.readTS, smallPartRows)
@@ -122,7 +127,7 @@ func (m *Manager) PrepareScan(
 			return t.loadNow(ctx, read.Snap, 1)
 		}
 	}
-	if read.Unlimited && bytes.Compare(kr.Start, t.start) <= 0 && bytes.Compare(kr.End, t.end) >= 0 {
+	if whole {
 		if _, _, needed := t.nextRange(t.start); !needed {
 			return false, nil
 		}
