@@ -78,7 +78,7 @@ func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.
 	if !ok {
 		return nil, nil
 	}
-	keys, ok := replicas.ColumnKeys(e)
+	keys, ok := r.columnKeys(e)
 	if !ok {
 		return nil, nil
 	}

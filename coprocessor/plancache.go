@@ -10,6 +10,8 @@ import (
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/storage/columnar"
+	"github.com/scree-db/scree/storage/columnar/replicas"
 )
 
 // dagPlan holds the state that depends only on the DAG of a request. It is immutable, so requests can share it.
@@ -20,6 +22,36 @@ type dagPlan struct {
 	scans    int // that the request's ranges are for
 	// pool is nil if each request builds its own operators.
 	pool *executor.DAGPool
+	// scanKeys has the column keys of the scans of a cached plan, except for those that a request replaces.
+	scanKeys map[*tipb.Executor][]columnar.ColumnKey
+}
+
+// share adds the state that is worth computing only for a plan that serves many requests.
+func (p *dagPlan) share() {
+	p.pool, p.scanKeys = executor.NewDAGPool(p.root), map[*tipb.Executor][]columnar.ColumnKey{}
+	p.addScanKeys(p.root)
+}
+
+func (p *dagPlan) addScanKeys(e *tipb.Executor) {
+	if e == nil {
+		return
+	}
+	if e.TblScan != nil || e.IdxScan != nil {
+		if keys, ok := replicas.ColumnKeys(e); ok {
+			p.scanKeys[e] = keys
+		}
+	}
+	for _, child := range executor.Children(e) {
+		p.addScanKeys(child)
+	}
+}
+
+// columnKeys is replicas.ColumnKeys. The result is read-only.
+func (p *dagPlan) columnKeys(scan *tipb.Executor) (keys []columnar.ColumnKey, ok bool) {
+	if keys, ok = p.scanKeys[scan]; ok {
+		return keys, true
+	}
+	return replicas.ColumnKeys(scan)
 }
 
 // resolve validates the DAG and fills in the other fields, unless that has been done.
@@ -74,7 +106,7 @@ func (c *planCache) get(req *coprocessor.Request) (p dagPlan, err error) {
 	if err := p.resolve(); err != nil {
 		return p, err
 	}
-	p.pool = executor.NewDAGPool(p.root)
+	p.share()
 	c.add(string(key), p)
 	return p, nil
 }
