@@ -442,3 +442,32 @@ func histogramKey(t *testing.T, n int64) []byte {
 type keyCounter func(most int) int
 
 func (f keyCounter) CountKeys(_ []kvclient.KeyRange, most int) (int, bool) { return f(most), true }
+
+// The same holds for a key whose columns are selective only together, unless its statistics show that they are correlated.
+func TestCachedPlanOfSelectiveKeyPrefixIsNotEstimatedAgain(t *testing.T) {
+	const rows, distinct = 1_000_000, 50
+	w := newWorld(t)
+	w.ddl("CREATE TABLE analyzed (id BIGINT PRIMARY KEY, a INT, b INT, c INT, KEY (a, b, c))")
+	uniform := &statistics.Column{Distinct: distinct, Histogram: statistics.Histogram{
+		Min: histogramKey(t, 0), Buckets: []statistics.Bucket{{Upper: histogramKey(t, distinct), Rows: rows, Distinct: distinct}},
+	}}
+	w.analyzeColumns(rows, uniform, uniform)
+	estimated := func(condition string) bool {
+		stmt, ctx := w.parse("SELECT * FROM analyzed WHERE "+condition), w.context()
+		numberMarkers(stmt)
+		ctx.Params, ctx.ParamTypes = []datum.Datum{datum.NewInt64(2)}, []*tipb.FieldType{intType(0)}
+		p, _, err := OptimizeReusable(ctx, stmt, nil)
+		require.NoError(t, err)
+		return len(scanSizes(ctx, p.Query)) > 0
+	}
+	for condition, want := range map[string]bool{
+		"a = ? AND b = 1": false, "(a, b) IN ((?, 1), (3, 4))": false, "a = ?": true, "a = ? AND b > 1": true,
+		"(a, b) IN ((?, 1), (3, 4), (5, 6))": true,
+	} {
+		require.Equal(t, want, estimated(condition), condition)
+	}
+	table, err := w.Table(w.db, "analyzed")
+	require.NoError(t, err)
+	w.values[table.ID].Keys = map[int64]*statistics.Key{table.Indexes[len(table.Indexes)-1].ID: {Prefixes: []float64{distinct, distinct}}}
+	require.True(t, estimated("a = ? AND b = 1"))
+}

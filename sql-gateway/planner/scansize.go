@@ -125,9 +125,18 @@ func isAlwaysSmall(ctx *bind.Context, s *physical.Scan) bool {
 	if most, ok := s.Path.RowsMost(); ok && most <= smallScanRows {
 		return true
 	}
-	if parts := s.Path.Parts; len(parts) > 0 && parts[0].IsPoint() {
-		most, ok := cost.NewEstimator(ctx.Schema).MostRowsOfValue(s.Scan, parts[0].Col)
-		if ok && most*float64(len(parts[0].Points)) <= smallScanRows {
+	est := cost.NewEstimator(ctx.Schema)
+	var prefix []*scalar.Column
+	tuples := 1.0
+	for _, step := range s.Path.Steps() {
+		if step.Points == nil {
+			break
+		}
+		for _, part := range step.Parts {
+			prefix = append(prefix, part.Col)
+		}
+		tuples *= float64(len(step.Points))
+		if most, ok := est.MostRowsOfValues(s.Scan, prefix); ok && most*tuples <= smallScanRows {
 			return true
 		}
 	}

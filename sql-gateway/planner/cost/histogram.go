@@ -49,19 +49,22 @@ func (est *Estimator) Skew(col *scalar.Column) float64 {
 	return math.Max(v.Collision()*v.Distinct, 1)
 }
 
-// MostRowsOfValue returns the highest estimate that any value of a scan's column can get, including NULL. ok is false if the column
-// has no histogram.
-func (est *Estimator) MostRowsOfValue(s *logical.Scan, col *scalar.Column) (rows float64, ok bool) {
-	all := est.Base(s).Rows
-	v := est.histogramOf(col)
-	if v == nil || len(v.Buckets) == 0 {
-		return 0, false
+// MostRowsOfValues returns the highest estimate that any tuple of values of a scan's columns can get, including NULLs. ok is false
+// if a column has no histogram.
+func (est *Estimator) MostRowsOfValues(s *logical.Scan, cols []*scalar.Column) (rows float64, ok bool) {
+	all, share, rarest, equal := est.Base(s).Rows, 1.0, 1.0, map[int]bool{}
+	for _, col := range cols {
+		v := est.histogramOf(col)
+		if v == nil || len(v.Buckets) == 0 {
+			return 0, false
+		}
+		most := max(v.Nulls, v.average())
+		for _, b := range v.Buckets {
+			most = max(most, b.Rows/max(b.Distinct, 1))
+		}
+		share, rarest, equal[est.columns[col].offset] = share*most/v.seen, min(rarest, most/v.seen), true
 	}
-	rows = max(v.Nulls, v.average())
-	for _, b := range v.Buckets {
-		rows = max(rows, b.Rows/max(b.Distinct, 1))
-	}
-	return rows / v.seen * all, true
+	return all * min(share*est.indexCorrelation(s.Table, equal), rarest), true
 }
 
 // PrefixShare returns a lower bound on the fraction of the rows that an index of the first n characters of col cannot tell from
