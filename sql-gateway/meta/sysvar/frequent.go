@@ -25,6 +25,7 @@ const (
 	MaxExecutionTime
 	NetReadTimeout
 	NetWriteTimeout
+	OptimizerSwitch
 	ScreeCompatibility
 	ScreeDisabledOptimizations
 	ScreeMemoryWaitTimeout
@@ -32,6 +33,7 @@ const (
 	ScreeVectorsAsText
 	SQLBigSelects
 	SQLLogBin
+	SQLMode
 	SQLRequirePrimaryKey
 	SQLSafeUpdates
 	SQLSelectLimit
@@ -42,6 +44,7 @@ const (
 	TiDBEnablePreparedPlanCache
 	TiDBIdleTransactionTimeout
 	TiDBMemQuotaQuery
+	TiDBOptUseInvisibleIndexes
 	TiDBReadStaleness
 	TiDBReplicaRead
 	TiDBSkipIsolationLevelCheck
@@ -67,6 +70,7 @@ var frequentNames = [frequentCount]string{
 	MaxExecutionTime:                 "max_execution_time",
 	NetReadTimeout:                   "net_read_timeout",
 	NetWriteTimeout:                  "net_write_timeout",
+	OptimizerSwitch:                  "optimizer_switch",
 	ScreeCompatibility:               compat.Variable,
 	ScreeDisabledOptimizations:       "scree_disabled_optimizations",
 	ScreeMemoryWaitTimeout:           "scree_memory_wait_timeout",
@@ -74,6 +78,7 @@ var frequentNames = [frequentCount]string{
 	ScreeVectorsAsText:               "scree_vectors_as_text",
 	SQLBigSelects:                    "sql_big_selects",
 	SQLLogBin:                        "sql_log_bin",
+	SQLMode:                          "sql_mode",
 	SQLRequirePrimaryKey:             "sql_require_primary_key",
 	SQLSafeUpdates:                   "sql_safe_updates",
 	SQLSelectLimit:                   "sql_select_limit",
@@ -84,6 +89,7 @@ var frequentNames = [frequentCount]string{
 	TiDBEnablePreparedPlanCache:      "tidb_enable_prepared_plan_cache",
 	TiDBIdleTransactionTimeout:       "tidb_idle_transaction_timeout",
 	TiDBMemQuotaQuery:                "tidb_mem_quota_query",
+	TiDBOptUseInvisibleIndexes:       "tidb_opt_use_invisible_indexes",
 	TiDBReadStaleness:                "tidb_read_staleness",
 	TiDBReplicaRead:                  "tidb_replica_read",
 	TiDBSkipIsolationLevelCheck:      "tidb_skip_isolation_level_check",
