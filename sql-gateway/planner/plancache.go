@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -39,7 +40,18 @@ type Reusable struct {
 	planDeps
 }
 
-// planSettings are the session settings, other than system variables, that a plan depends on.
+// commonVars are the system variables that nearly all plans depend on. They are compared as settings, without a look-up by name.
+var commonVars = [...]sysvar.Frequent{
+	sysvar.CollationConnection, sysvar.OptimizerSwitch, sysvar.ScreeCompatibility, sysvar.SQLMode, sysvar.TiDBOptUseInvisibleIndexes,
+}
+
+// SessionVars is implemented by the scalar.Vars of a session. What SysVar returns for the session's value of one of commonVars must
+// follow from their Values and from bind.Context.CurrentCollation.
+type SessionVars interface {
+	Values() sysvar.Values
+}
+
+// planSettings are the session settings that every plan depends on.
 type planSettings struct {
 	db         string
 	collation  string // see bind.Context.CurrentCollation
@@ -54,6 +66,7 @@ type planSettings struct {
 	expr       expr.Settings
 	views      uint64 // see bind.Views.Generation
 	outline    *schema.Outline
+	common     [len(commonVars)]string // empty without SessionVars
 }
 
 func settingsOf(ctx *bind.Context) planSettings {
@@ -63,6 +76,12 @@ func settingsOf(ctx *bind.Context) planSettings {
 		s.views = ctx.Views.Generation()
 	}
 	s.expr, s.outline, s.collation = ctx.Expr.Settings(), ctx.Outline, ctx.CurrentCollation
+	if session, ok := ctx.Vars.(SessionVars); ok {
+		values := session.Values()
+		for i, v := range commonVars {
+			s.common[i] = values.At(v).Text
+		}
+	}
 	return s
 }
 
@@ -91,6 +110,11 @@ type varDep struct {
 	global bool
 	text   string
 	ok     bool
+}
+
+// isCommon reports whether the dependency is on the session's value of one of commonVars.
+func (d varDep) isCommon() bool {
+	return !d.global && slices.ContainsFunc(commonVars[:], func(v sysvar.Frequent) bool { return v.String() == d.name })
 }
 
 type recordingAuthorizer struct {
@@ -241,6 +265,9 @@ func OptimizeReusable(ctx *bind.Context, stmt ast.Node, try Trial) (*Plan, *Reus
 	cached.setContext(&scalar.Context{}) // the cached plan must not retain the session
 	r.plan = &cached
 	r.connType = scalar.NewBuilder(&scalar.Context{Vars: recording.Vars}).ConnType
+	if _, ok := ctx.Vars.(SessionVars); ok {
+		r.vars = slices.DeleteFunc(r.vars, varDep.isCommon)
+	}
 	if r.singleUse || r.countedMany && !readsFirstRows(p.Query) || warningCount(ctx) != warningsBefore || r.readsVirtualTable() {
 		r = nil
 	}

@@ -145,6 +145,11 @@ func (e *execution) optimize(c *bind.Context, node ast.Node) (*plan, error) {
 	return &plan{Plan: p, columns: wireColumns(p.Fields), reusable: reusable}, nil
 }
 
+var _ planner.SessionVars = functions{}
+
+// Values implements planner.SessionVars.
+func (f functions) Values() sysvar.Values { return f.e.s.vars }
+
 // trial returns the function with which the planner runs subqueries during planning; see planner.Trial. It returns nil for
 // statements that do not run their plan, or whose transaction begins later.
 func (e *execution) trial() planner.Trial {

@@ -263,3 +263,18 @@ func TestSharedStatements(t *testing.T) {
 	require.Equal(t, sessions*each-1, cs)
 	require.Equal(t, sessions*each, ds)
 }
+
+// A cached plan serves only sessions with the same values of the variables that the planner reads.
+func TestCachedPlanDependsOnVariables(t *testing.T) {
+	parallel(t)
+	for _, change := range []string{
+		"sql_mode = 'ONLY_FULL_GROUP_BY'", "collation_connection = 'utf8mb4_unicode_ci'", "default_week_format = 3",
+		"optimizer_switch = 'use_invisible_indexes=on'", "tidb_opt_use_invisible_indexes = ON",
+	} {
+		d := newDDLTest(t)
+		d.run(d.txn, "set @id = 1; prepare s from 'select a, week(b) from t where id = ?'; execute s using @id; execute s using @id")
+		d.want("1", "select @@last_plan_from_cache")
+		d.run(d.txn, "set "+change+"; execute s using @id")
+		d.want("0", "select @@last_plan_from_cache /* "+change+" */")
+	}
+}
