@@ -3,6 +3,7 @@ package coprocessor_test
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -111,6 +112,7 @@ func newSizedColumnTable(t *testing.T, sizes columnar.Options, n, rowsMin int64,
 	c.rows = c.cop
 	o := coprocessor.Options{Columnar: replicas.Options{
 		Store: c.segments, RowsMin: rowsMin, TS: store.timestamp, Idle: 50 * time.Millisecond,
+		Workers: 1 + int(crc32.ChecksumIEEE([]byte(t.Name()))%4), // varies between tests, and is the same in each run
 		Regions: func(_, _ []byte) []replicas.Region {
 			return []replicas.Region{{Region: storagetest.Region(), IsLeader: true}}
 		},

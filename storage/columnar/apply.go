@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sort"
+	"sync/atomic"
 
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
@@ -140,7 +141,7 @@ func (s *Store) signalChange() {
 // Changed receives a value when ApplyChanges has work to do, and after writes to regions whose segments are all detached.
 func (s *Store) Changed() <-chan struct{} { return s.changed }
 
-// Backlog returns the size of the changes that have been logged since the last call of ApplyChanges.
+// Backlog returns the size of the changes that have been logged since the last call of ApplyChanges or PendingChanges.
 func (s *Store) Backlog() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -150,13 +151,22 @@ func (s *Store) Backlog() int {
 // ApplyChanges moves the changes that have been logged so far into the deltas. Plans do that for the segments that they use;
 // calling it in the background saves them the time. Concurrent calls share the work.
 func (s *Store) ApplyChanges() {
+	_, apply := s.PendingChanges()
+	apply()
+}
+
+// PendingChanges returns the number of segments with logged changes, and a function that does the work of ApplyChanges. Its calls
+// may be concurrent. Together they update at most that many deltas, so that later changes accumulate for the next batch.
+func (s *Store) PendingChanges() (segments int, apply func()) {
 	s.mu.Lock()
-	n := len(s.dirty)
-	s.backlog = 0
-	s.mu.Unlock()
-	for range n {
-		if !s.applyNext() {
-			return
+	defer s.mu.Unlock()
+	segments, s.backlog = len(s.dirty), 0
+	var claimed atomic.Int64
+	return segments, func() {
+		for claimed.Add(1) <= int64(segments) {
+			if !s.applyNext() {
+				return
+			}
 		}
 	}
 }

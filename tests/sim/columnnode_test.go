@@ -24,6 +24,7 @@ import (
 type columnSetup struct {
 	options     columnar.Options
 	longRecords bool
+	workers     int   // of replicas.Options
 	lockMemory  int64 // of txn.ManagerOptions
 	safePoint   uint64
 	totals      columnTotals
@@ -70,6 +71,7 @@ func (n *node) startColumns() *coprocessor.Endpoint {
 	cn.scans = coprocessor.NewScanPriority(2, time.Now, n.sleep)
 	o := replicas.Options{
 		Store: cn.store, TS: n.timestamp, Regions: n.replicas, StoreID: n.m.ID, RowsMin: columnsRowsMin, Idle: 300 * time.Millisecond,
+		Workers: n.c.columns.workers,
 		Resume: func(ctx context.Context) {
 			n.m.Tasks.Await(raftsim.WithName(ctx, raftsim.Name(ctx)+" resumes"), always)
 		},

@@ -33,6 +33,7 @@ func runColumns(t *testing.T, w *raftsim.World) error {
 	if rng.IntN(6) == 0 {
 		sz.replicas = 1
 	}
+	setup.workers = 1 + rng.IntN(4)
 	c, err := newCluster(w, sz)
 	if err != nil {
 		return err

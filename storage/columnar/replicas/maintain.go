@@ -3,9 +3,9 @@ package replicas
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/scree-db/scree/storage/columnar"
@@ -38,7 +38,7 @@ func (m *Manager) followChanges(ctx context.Context) {
 				return
 			}
 		}
-		m.ApplyChanges()
+		m.applyOnWorkers(ctx)
 		if m.store.DeltaLoad() > urgentLoad {
 			m.mu.Lock()
 			m.wakeLocked()
@@ -52,11 +52,33 @@ func (m *Manager) ApplyChanges() {
 	_ = m.guarded(func() error { m.store.ApplyChanges(); return nil }) // guarded logs a panic
 }
 
+// applyOnWorkers is ApplyChanges in up to Options.Workers goroutines, including the caller's.
+func (m *Manager) applyOnWorkers(ctx context.Context) {
+	segments, apply := m.store.PendingChanges()
+	work := func() {
+		_ = m.guarded(func() error { apply(); return nil }) // guarded logs a panic
+	}
+	others := min(m.opts.Workers, segments) - 1
+	var running sync.WaitGroup
+	for range others {
+		running.Go(func() {
+			m.opts.Resume(ctx)
+			work()
+		})
+	}
+	if work(); others > 0 {
+		running.Wait()
+		m.opts.Resume(ctx)
+	}
+}
+
 // maintain builds and merges segments until ctx is done.
 func (m *Manager) maintain(ctx context.Context) {
+	w := newWorkers(m)
+	defer w.running.Wait()
 	for ctx.Err() == nil {
 		m.store.Expire(m.host.SafePoint())
-		if !m.round(ctx) {
+		if !m.round(ctx, w) {
 			m.sleep(ctx)
 		}
 	}
@@ -103,10 +125,11 @@ const (
 	rankOptionalMerge
 )
 
-// round runs the most important jobs, and reports whether any succeeded.
-func (m *Manager) round(ctx context.Context) (worked bool) {
+// round starts the most important jobs, and reports whether any has succeeded meanwhile. It returns with a free worker.
+func (m *Manager) round(ctx context.Context, w *workers) (worked bool) {
 	m.mu.Lock()
-	m.woken = false
+	m.woken, w.worked = false, false
+	changing := maps.Clone(w.parts)
 	spaces := make(map[KeySpace]*spaceState, len(m.spaces))
 	for space, s := range m.spaces {
 		copied := *s
@@ -116,14 +139,9 @@ func (m *Manager) round(ctx context.Context) (worked bool) {
 	deadline := m.host.Now().Add(roundTime)
 	proceed := func() bool { return ctx.Err() == nil && m.host.Now().Before(deadline) }
 	jobs := slices.Concat(m.loadJobs(spaces, proceed), m.mergeJobs(spaces))
+	jobs = slices.DeleteFunc(jobs, func(j job) bool { return changing[j.task.partID] }) // their segments are being replaced
 	slices.SortStableFunc(jobs, func(a, b job) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.weight, a.weight)) })
-	for _, j := range jobs {
-		err := j.task.run(ctx, j.work)
-		if worked = worked || err == nil || errors.Is(err, errTooSmall); worked && !proceed() || ctx.Err() != nil {
-			break
-		}
-	}
-	return worked
+	return w.dispatch(ctx, jobs, proceed)
 }
 
 func (m *Manager) backgroundTask(p partRange, columns []columnar.ColumnKey, share int) *task {

@@ -6,6 +6,7 @@
 //
 //	prepare.go      builds that a request waits for
 //	maintain.go     background builds and merges
+//	workers.go      the goroutines that run them
 //	pacer.go        their share of the CPU
 //	mergepolicy.go  which deltas are merged
 //	announce.go     announcements
@@ -42,9 +43,10 @@ type Manager struct {
 	// lastChange is when changes were last applied to deltas, in Unix nanoseconds.
 	lastChange atomic.Int64
 
-	// Owned by the maintenance goroutine.
-	activity    map[string]segmentActivity // by the start key of segments that have a delta
 	mergeBudget ratelimit.Bucket
+
+	// activity is keyed by the start key of segments that have a delta. The maintenance goroutine owns it.
+	activity map[string]segmentActivity
 
 	mu        sync.Mutex
 	spaces    map[KeySpace]*spaceState
@@ -147,6 +149,7 @@ func Start(o Options, host Host) *Manager {
 		return nil
 	}
 	o.RowsMin, o.Idle = cmp.Or(o.RowsMin, 4<<10), cmp.Or(o.Idle, time.Second)
+	o.Workers = max(o.Workers, 1)
 	if o.Resume == nil {
 		o.Resume = func(context.Context) {}
 	}

@@ -30,6 +30,9 @@ type Options struct {
 	RowsMin int64
 	// Idle is the interval of the checks for background work; default 1 s.
 	Idle time.Duration
+	// Workers is how many builds and merges of different parts run in the background at a time, each with its own share of a CPU.
+	// As many goroutines apply changes to the deltas of different segments. Default 1.
+	Workers int
 	// Resume, if set, is called by maintenance that another goroutine has woken, before it continues. A simulation orders the
 	// goroutines there.
 	Resume func(ctx context.Context)
