@@ -91,6 +91,14 @@ func (c *columnTable) requireFromColumns(plan *tipb.DAGRequest) {
 	require.Equal(c, before.Built, after.Built)
 }
 
+// scanRepeatedly makes even a busy store expect scans for some minutes.
+func (c *columnTable) scanRepeatedly() {
+	c.Helper()
+	c.requireFromColumns(scan(false))
+	c.pass(time.Minute)
+	c.requireFromColumns(scan(false))
+}
+
 func (c *columnTable) deltaRows() int64 { return c.cop.Replicas().List()[0].DeltaRows }
 
 // put commits a row value under each key.
@@ -188,7 +196,7 @@ func TestDeltasAreMerged(t *testing.T) {
 		require.EqualValues(t, 1, c.pass(2*time.Second).Merged, "half of the rows")
 
 		stop := c.keepBusy()
-		c.requireFromColumns(scan(false))
+		c.scanRepeatedly()
 		c.insert(0, 15)
 		require.EqualValues(t, 1, c.pass(10*time.Second).Merged)
 		c.insert(15, 32)
@@ -210,7 +218,7 @@ func TestSteadyWriterDoesNotGrowDeltas(t *testing.T) {
 	const rows = 4 * segmentRows
 	withTimedTable(t, rows, 0, func(t *testing.T, c *columnTable) {
 		built := c.announce(scan(false)).Built
-		c.requireFromColumns(scan(false))
+		c.scanRepeatedly()
 		c.keepBusy()
 		const perSecond = 50
 		for i := range int64(60 * perSecond) {
@@ -292,11 +300,28 @@ func TestBusyStoreDetachesUnscannedSegments(t *testing.T) {
 		require.Zero(t, st.DeltaBytes)
 
 		stop()
+		require.Zero(t, c.pass(10*time.Second).Attached, "the writes may come in bursts")
 		require.EqualValues(t, 1, c.pass(time.Minute).Attached)
 		c.keepBusy()
 		c.insert(0, 10)
 		require.EqualValues(t, 1, c.pass(time.Minute).Detached)
 		c.requireFromColumns(scan(false))
+	})
+}
+
+// One scan does not make a busy store maintain a segment for long. Scans that recur do.
+func TestBusyStoreMaintainsSegmentsWhileScansRecur(t *testing.T) {
+	withTimedTable(t, 1000, 0, func(t *testing.T, c *columnTable) {
+		c.announce(scan(false))
+		c.keepBusy()
+		for _, recurring := range []bool{false, true} {
+			c.requireFromColumns(scan(false))
+			c.pass(time.Minute)
+			c.insert(0, 200)
+			st := c.pass(10 * time.Second)
+			require.EqualValues(t, 1, st.Detached)
+			require.Equal(t, recurring, st.Merged > 0)
+		}
 	})
 }
 

@@ -153,7 +153,8 @@ func (m *Manager) backgroundTask(p partRange, columns []columnar.ColumnKey, shar
 // loadJobs returns a job for each part that lacks segments, columns or indexes, or has detached segments. Parts that this store
 // leads come first. It also forgets the state that is no longer needed.
 func (m *Manager) loadJobs(spaces map[KeySpace]*spaceState, proceed func() bool) (jobs []job) {
-	now, idle, present := m.host.Now(), !m.isBusy(), map[partID]bool{}
+	now, busy, present := m.host.Now(), m.isBusy(), map[partID]bool{}
+	written := m.changedWithin(now, reattachAfter)
 	for _, space := range slices.SortedFunc(maps.Keys(spaces), KeySpace.compare) {
 		s, all := spaces[space], space.bounds()
 		segments := m.store.Segments(all.Start, all.End)
@@ -165,6 +166,7 @@ func (m *Manager) loadJobs(spaces map[KeySpace]*spaceState, proceed func() bool)
 			rowsMin = 1
 		}
 		// A key space that is not scanned may have been detached because of its writes. It stays so at least while they go on.
+		idle := !busy && (!s.costly || !written)
 		postponed := !s.isInUse(now, idle) && (!idle || s.isSuspended(now)) && slices.ContainsFunc(segments, isDetached)
 		before := len(jobs)
 		for _, p := range m.partsOf(space) {

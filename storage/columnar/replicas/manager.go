@@ -72,6 +72,8 @@ type spaceState struct {
 	followers    followerState
 	// suspended is when the idle store last detached a segment for lack of memory; zero if a check has been requested since.
 	suspended time.Time
+	// costly means that the busy store has detached a segment since the last request of a check.
+	costly bool
 }
 
 // ScannedFor is how long after a scan a key space counts as being scanned on an idle store.
@@ -127,12 +129,20 @@ const suspendedFor = time.Hour
 
 func (s *spaceState) isSuspended(now time.Time) bool { return now.Sub(s.suspended) < suspendedFor }
 
-// suspend records that the idle store has detached a segment of a key space for lack of memory.
-func (m *Manager) suspend(space KeySpace) {
+// reattachAfter is how long writes must have paused until segments that a busy store has detached are attached again. If shorter
+// pauses counted, writes that come in bursts would pay for the upkeep of all their changes.
+const reattachAfter = 30 * time.Second
+
+// recordDetach records that a segment of a key space was detached: by a busy store, or by an idle one for lack of memory.
+func (m *Manager) recordDetach(space KeySpace, idle bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if s := m.spaces[space]; s != nil {
+	switch s := m.spaces[space]; {
+	case s == nil:
+	case idle:
 		s.suspended = m.host.Now()
+	default:
+		s.costly = true
 	}
 }
 
@@ -209,7 +219,7 @@ func (m *Manager) addColumns(space KeySpace, columns []columnar.ColumnKey, check
 // requestCheck has a key space's segments checked in the background. The caller holds m.mu.
 func (m *Manager) requestCheck(s *spaceState) {
 	s.version++
-	s.requested, s.suspended = m.host.Now(), time.Time{}
+	s.requested, s.suspended, s.costly = m.host.Now(), time.Time{}, false
 	m.wakeLocked()
 }
 

@@ -28,8 +28,9 @@ import (
 //
 // Changes cause a merge of a segment that is not being scanned only by the size rule. A busy store detaches such a segment once its
 // upkeep has cost about as much as attaching it again will, see isCostly. Under memory pressure it is detached at once, unless the
-// size rule applies and the store is idle. An idle store attaches it again, to find out. If the deltas still do not fit, their key
-// space stays detached for suspendedFor. A key space with a vector index is never detached, and the idle rule applies to it.
+// size rule applies and the store is idle. An idle store attaches it again after reattachAfter, to find out. If the deltas still do
+// not fit, their key space stays detached for suspendedFor. A key space with a vector index is never detached, and the idle rule
+// applies to it.
 const (
 	urgentLoad = 0.5
 
@@ -164,9 +165,7 @@ func (p *mergePolicy) appendDetach(jobs []job, g *columnar.SegmentInfo, space Ke
 	work := func(context.Context) error {
 		if !p.urgent || p.m.store.DeltaLoad() > urgentLoad {
 			p.m.store.Detach(g.Start, g.End)
-			if p.idle {
-				p.m.suspend(space)
-			}
+			p.m.recordDetach(space, p.idle)
 		}
 		return nil
 	}

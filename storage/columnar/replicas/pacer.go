@@ -69,5 +69,10 @@ const changesRecent = 3 * applyInterval
 // isBusy reports whether the store is serving requests or applying writes.
 func (m *Manager) isBusy() bool {
 	now := m.host.Now()
-	return m.host.Busy(now) || now.UnixNano()-m.lastChange.Load() < int64(changesRecent)
+	return m.host.Busy(now) || m.changedWithin(now, changesRecent)
+}
+
+// changedWithin reports whether a range with segments was written in the last d.
+func (m *Manager) changedWithin(now time.Time, d time.Duration) bool {
+	return now.UnixNano()-m.lastChange.Load() < int64(d)
 }
