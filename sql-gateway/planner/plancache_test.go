@@ -468,6 +468,7 @@ func TestCachedPlanOfSelectiveKeyPrefixIsNotEstimatedAgain(t *testing.T) {
 	}
 	table, err := w.Table(w.db, "analyzed")
 	require.NoError(t, err)
-	w.values[table.ID].Keys = map[int64]*statistics.Key{table.Indexes[len(table.Indexes)-1].ID: {Prefixes: []float64{distinct, distinct}}}
+	index := table.Indexes[len(table.Indexes)-1]
+	w.values[table.ID].Keys = map[int64]*statistics.Key{index.ID: {Prefixes: []float64{distinct, distinct}}}
 	require.True(t, estimated("a = ? AND b = 1"))
 }

@@ -47,6 +47,9 @@ func BroadcastLimitsOf(vars scalar.Vars) BroadcastLimits {
 	return l
 }
 
+// broadcastRows returns BroadcastLimits.Rows. It reads the variables on demand, so that only plans with joins depend on them.
+func (pl *Planner) broadcastRows() float64 { return float64(BroadcastLimitsOf(pl.Ctx.Vars).Rows) }
+
 // broadcastScan is the number of rows of a scan below which a join on the stores is not worth waiting for its build side.
 const broadcastScan = 4096
 
@@ -68,7 +71,8 @@ func (pl *Planner) broadcast(j *Join, n *logical.Join) Node {
 		return nil
 	case !cost.BroadcastPays(probeRows, build, j.Rows, pl.reduced):
 		return nil
-	case j.Lookup != nil || j.Kind == logical.JoinFull || j.BuildLeft && j.Kind != logical.JoinInner || build > float64(pl.broadcasts.Rows):
+	case j.Lookup != nil || j.Kind == logical.JoinFull || j.BuildLeft && j.Kind != logical.JoinInner,
+		build > pl.broadcastRows():
 		return nil
 	case !pl.pushable(j.LeftKeys) || !pl.pushable(j.RightKeys) || !pl.pushable(j.Other) || !pl.pushable(j.InEq):
 		return nil

@@ -77,7 +77,7 @@ func (p *Join) over(left, right Node) *Join {
 
 func (d *distributor) mayBroadcast(j *Join, build *joinInput) bool {
 	return j.Kind != logical.JoinFull && (!j.BuildLeft || j.Kind == logical.JoinInner) && len(build.cols) > 0 &&
-		build.rows <= float64(d.broadcasts.Rows) && d.Enabled(optimization.BroadcastJoin) && !hasEffects(j.Left) && !hasEffects(j.Right)
+		build.rows <= d.broadcastRows() && d.Enabled(optimization.BroadcastJoin) && !hasEffects(j.Left) && !hasEffects(j.Right)
 }
 
 // broadcastJoin joins the probe side in s with a build side that the gateway sends to the stores.

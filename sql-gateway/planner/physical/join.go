@@ -126,8 +126,8 @@ func joinColumns(j *Join, mark *scalar.Column) []*scalar.Column {
 // worthLooking drops a look-up path of an inner join that is there in the hope of fewer outer rows than are expected, if the stores
 // can run the join: they read all of the inner side then, which nobody has to be sent.
 func (pl *Planner) worthLooking(path *access.Path, n *logical.Join, inner, outer float64) *access.Path {
-	if path != nil && n.Kind == logical.JoinInner && !wantsLookup(n.Left) && !wantsLookup(n.Right) && outer > path.Limit && outer <= float64(pl.broadcasts.Rows) &&
-		cost.BroadcastPays(inner, outer, pl.Estimate(n).Rows, pl.reduced) {
+	if path != nil && n.Kind == logical.JoinInner && !wantsLookup(n.Left) && !wantsLookup(n.Right) && outer > path.Limit &&
+		outer <= pl.broadcastRows() && cost.BroadcastPays(inner, outer, pl.Estimate(n).Rows, pl.reduced) {
 		return nil
 	}
 	return path

@@ -253,8 +253,6 @@ type Planner struct {
 	*access.Finder
 	nextPlan int
 	Shared   map[*logical.SharedQuery]*SharedPlan
-	// broadcasts bound the build sides that go to the stores.
-	broadcasts BroadcastLimits
 	// reduced: the rows of what is being planned are grouped or cut off by what stands above, on the stores if they can.
 	reduced bool
 	hints   *logical.Hints
@@ -273,7 +271,7 @@ type Planner struct {
 func NewPlanner(exprs *scalar.Builder, paths *access.Finder, hints *logical.Hints) *Planner {
 	return &Planner{
 		hints: hints, Builder: exprs, Finder: paths, Shared: map[*logical.SharedQuery]*SharedPlan{},
-		first: map[*logical.Scan]*access.Path{}, limits: map[*logical.Scan]uint64{}, broadcasts: BroadcastLimitsOf(exprs.Ctx.Vars),
+		first: map[*logical.Scan]*access.Path{}, limits: map[*logical.Scan]uint64{},
 	}
 }
 
