@@ -173,7 +173,7 @@ func (s *ChangeScanner) writeChange() (c Change, ok bool, err error) {
 	return c, err == nil, err
 }
 
-// skipDeadSpan is called at an old version. At intervals it seeks past the dead span around its key, which has no change above from.
+// skipDeadSpan is called at old versions. At intervals it seeks past the dead span around the key, which has no newer changes.
 // The head of a queue has all consumed keys in one, and no log covers a range that grows with each of them.
 func (s *ChangeScanner) skipDeadSpan(encoded []byte) {
 	if spans, ok := s.unlogged.(storage.DeadSpanFinder); ok && s.old%deadLookupKeys == 0 {
