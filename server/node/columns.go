@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 
 	copb "github.com/pingcap/kvproto/pkg/coprocessor"
@@ -18,6 +19,7 @@ func (s *Store) coprocessorOptions() coprocessor.Options {
 		return o
 	}
 	o.Columnar.Store, o.Columnar.TS, o.Columnar.Regions, o.Columnar.StoreID = s.columns, s.opts.PD.TS, s.replicas, s.id
+	o.Columnar.Workers = cmp.Or(o.Columnar.Workers, s.sizes.ColumnarWorkers)
 	if !s.opts.NoFollowerColumns {
 		o.Columnar.Announce = s.announceColumns
 	}
