@@ -63,7 +63,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults overloads node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo serial judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels mysqld duckdb duckdb-update duckdb-driver tpcds debian
+.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults overloads node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo serial steady judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels mysqld duckdb duckdb-update duckdb-driver tpcds debian
 
 help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -289,6 +289,9 @@ pgo: build tools ## record the CPU profile by which releases are optimized (need
 serial: build tools ## the share of a node's CPU time in single goroutines and mutexes (needs sysbench); tools/serial.sh has the options
 	$(GO) build -o bin/serial ./tests/cmd/serial
 	tools/serial.sh
+
+steady: build ## half an hour of writes and analytical queries on ten times the memory (needs sysbench); see tools/steady.sh
+	tools/steady.sh
 
 mysqld: ## MySQL 8.4's server from conda-forge, for benchmarks (needs micromamba)
 	[ -x bin/.mysql/bin/mysqld ] || micromamba create -q -y -p $(CURDIR)/bin/.mysql -c conda-forge 'mysql-server=8.4'
