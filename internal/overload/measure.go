@@ -1,6 +1,7 @@
 package overload
 
 import (
+	"runtime/metrics"
 	"syscall"
 	"time"
 
@@ -28,4 +29,12 @@ func cpuTime() time.Duration {
 	var usage syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it fails only for invalid arguments
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// IsShortOfMemory reports whether the live heap takes more than three quarters of the runtime's memory limit, as of the last
+// garbage collection. A server's caches shrink from there on.
+func IsShortOfMemory() bool {
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/gomemlimit:bytes"}}
+	metrics.Read(samples)
+	return samples[0].Value.Uint64() > samples[1].Value.Uint64()/4*3
 }

@@ -20,9 +20,10 @@ const contendedScore, scoreMax = 8, 16
 
 var contentionSeed = maphash.MakeSeed()
 
-// contentionScore returns the score of an UPDATE or DELETE that is recorded, and otherwise nil.
+// contentionScore returns the score of an UPDATE or DELETE that is recorded, and otherwise nil. Without range locks it is nil too,
+// because an optimistic attempt then waits for fewer rows than a pessimistic one.
 func (e *execution) contentionScore() *atomic.Int32 {
-	if e.m.shape == nil || !e.updatesOrDeletes() {
+	if e.m.shape == nil || !e.updatesOrDeletes() || !e.s.txn.UsesRangeLocks() {
 		return nil
 	}
 	scores := &e.s.gw.contention.scores

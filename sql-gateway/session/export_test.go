@@ -94,7 +94,7 @@ func (s *Session) PriorityOf(ctx context.Context, text string) (uint64, error) {
 	st.effect = effect.WritesRows
 	m := new(measurement)
 	defer s.endGoverned(m)
-	if err := s.govern(ctx, st, m, ""); err != nil {
+	if err := s.govern(ctx, st, m); err != nil {
 		return 0, err
 	}
 	return s.resourceControl().OverridePriority, nil

@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/binding"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -63,7 +62,7 @@ func (s *Session) start(ctx context.Context, st *statement) (context.Context, *m
 	m.startTS = s.txn.StartTS()
 	var limit time.Duration
 	if isQuery(st.node) {
-		limit = time.Duration(s.vars.At(sysvar.MaxExecutionTime).Int) * time.Millisecond
+		limit = s.timeLimit()
 	}
 	if m.outline = s.pinnedOutline(st); !s.quiet {
 		m.shape = s.shapeOf(st)

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // Query implements wire.Session. It executes the statements in text in order. Each statement is parsed only after the previous ones
@@ -42,7 +43,7 @@ func (s *Session) Query(ctx context.Context, text string, w *wire.Writer) error 
 
 // queryOne executes a text that contains one statement.
 func (s *Session) queryOne(ctx context.Context, text string, w *wire.Writer) error {
-	if err := s.admitText(ctx, text); err != nil {
+	if err := s.admitText(ctx, text, false); err != nil {
 		return err
 	}
 	st, err := s.parse(text)
@@ -84,8 +85,12 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 	if err == nil {
 		err = s.authorize(ctx, st)
 	}
+	if err == nil { // before govern, because a queued statement is no runaway query
+		s.groups.hinted = h.resourceGroup
+		err = s.admit(ctx, st)
+	}
 	if err == nil {
-		err = s.govern(ctx, st, m, h.resourceGroup)
+		err = s.govern(ctx, st, m)
 	}
 	if err == nil {
 		err = s.runAttempts(ctx, st, m, w, h.reportWarnings)
@@ -98,9 +103,6 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 
 // runAttempts runs a statement until it succeeds or fails permanently. It calls before at the start of each attempt.
 func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement, w *wire.Writer, before func()) error {
-	if err := s.admit(ctx, st); err != nil {
-		return err
-	}
 	ctx = s.withLogging(ctx)
 	outermost := s.beginAdmission(st, m)
 	if outermost {
@@ -127,6 +129,8 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 		switch {
 		case again:
 			attempt++ // only conflicts count
+		case ctx.Err() != nil && e.canRerun() && err != nil && clienterr.IsRetryable(err): // the retry was interrupted
+			err = context.Cause(ctx)
 		case errors.Is(err, errLockFirst), e.reoptimizes(err):
 			again = true
 		case first && s.blocksRename != nil:
@@ -211,6 +215,9 @@ func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wir
 	defer h.restore()
 	s.beginDiagnostics(st.keepsWarnings())
 	if err := s.authorize(ctx, st); err != nil {
+		return err
+	}
+	if err := s.admit(ctx, st); err != nil {
 		return err
 	}
 	if s.txn.Inner() && effect.EndsTransaction(st.node) {

@@ -49,7 +49,7 @@ var _ wire.Statement = (*prepared)(nil)
 
 // Prepare implements wire.Session.
 func (s *Session) Prepare(ctx context.Context, text string) (wire.Statement, error) {
-	if err := s.admitText(ctx, text); err != nil {
+	if err := s.admitText(ctx, text, true); err != nil {
 		return nil, err
 	}
 	var p *prepared

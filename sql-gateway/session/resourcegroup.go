@@ -23,6 +23,7 @@ import (
 // goroutine.
 type resourceGroups struct {
 	name    string                                  // set by SET RESOURCE GROUP; empty for the account's group
+	hinted  string                                  // by the running statement; may be empty
 	running atomic.Pointer[resourcegroup.Statement] // the running statement; nil if it has no limits
 	watcher *resourcegroup.Watcher                  // of the running statement; nil for a background task
 }
@@ -78,13 +79,13 @@ func (st *statement) backgroundTask() string {
 
 // govern subjects a statement that reads or writes rows to the limits of its resource group, which is the hinted group or else the
 // session's. If the group lists the statement's type as a background task, the statement runs at low priority instead.
-func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hinted string) error {
+func (s *Session) govern(ctx context.Context, st *statement, m *measurement) error {
 	now, task := s.gw.Catalog.Current(), st.backgroundTask()
 	limited := st.effect == effect.ReadsRows || st.effect == effect.WritesRows
 	if !now.HasResourceGroups() && !now.HasRunawayWatches() || !limited && task == "" {
 		return nil
 	}
-	group := now.ResourceGroup(cmp.Or(hinted, s.resourceGroup()))
+	group := now.ResourceGroup(cmp.Or(s.groups.hinted, s.resourceGroup()))
 	if group == nil { // the group has been dropped
 		group = now.ResourceGroup(schema.DefaultResourceGroup)
 	}
@@ -117,6 +118,7 @@ func (s *Session) govern(ctx context.Context, st *statement, m *measurement, hin
 
 // endGoverned undoes govern at the end of a statement.
 func (s *Session) endGoverned(m *measurement) {
+	s.groups.hinted = ""
 	if running := s.groups.running.Swap(nil); running != nil {
 		running.End(m.affected)
 		s.groups.watcher.Wait()

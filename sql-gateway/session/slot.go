@@ -1,7 +1,10 @@
 package session
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -17,10 +20,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
 
-// admit waits for a slot, which the session keeps until the end of the client's statement. A statement that only concerns the gateway
-// does not wait, so that clients can connect, and operators can inspect and end an overload.
+// admit waits for a slot, which the session keeps until the end of the client's statement. A statement that only concerns the
+// gateway does not wait, so that clients can connect, and operators can inspect and end an overload.
 func (s *Session) admit(ctx context.Context, st *statement) error {
 	switch st.node.(type) {
 	case *ast.CommitStmt:
@@ -64,38 +69,67 @@ func (s *Session) acquireSlot(ctx context.Context) error {
 // mayBlockOthers reports whether the session holds locks of any kind. Row locks come with a metadata lock.
 func (s *Session) mayBlockOthers() bool { return s.txn.TablesInUse() > 0 || s.hasLocks() }
 
-// priority returns that of the running statement, or else that of the session's resource group.
+// priority returns that of the running statement's resource group.
 func (s *Session) priority() priority.Priority {
-	if control := s.resourceControl(); control != nil {
-		return priority.Priority(control.GetOverridePriority())
-	}
 	if now := s.gw.Catalog.Current(); now.HasResourceGroups() {
-		if group := now.ResourceGroup(s.resourceGroup()); group != nil {
+		if group := now.ResourceGroup(cmp.Or(s.groups.hinted, s.resourceGroup())); group != nil {
 			return priority.Priority(group.Priority)
 		}
 	}
 	return priority.Medium
 }
 
-// longText is the length from which a statement waits for its slot before it is parsed. Its syntax tree may be fifty times as large.
+// longText is the length from which a statement waits for its slot before it is parsed. Its syntax tree may be fifty times as
+// large.
 const longText = 2 << 10
 
 // admitText precedes the parsing of a client's text. Its error is for the client.
-func (s *Session) admitText(ctx context.Context, text string) error {
+func (s *Session) admitText(ctx context.Context, text string, prepares bool) error {
 	if len(text) < longText || s.admitted.TryAcquireSlot() {
 		return nil
 	}
-	return s.waitUnparsed(ctx, s.acquireSlot)
+	return s.waitUnparsed(ctx, s.unparsedTimeLimit(text, prepares), s.acquireSlot)
 }
 
 // ReserveCommand implements wire.Session.
-func (s *Session) ReserveCommand(ctx context.Context, bytes int, arrived bool) error {
-	return s.waitUnparsed(ctx, func(ctx context.Context) error {
+func (s *Session) ReserveCommand(ctx context.Context, c wire.LargeCommand) error {
+	head := string(c.Text[:min(len(c.Text), longText)])
+	if c.Arrived && !s.startsWith(head, "insert", "replace") { // the rows of these get no syntax tree
+		c.Bytes += listItemBytes * bytes.Count(c.Text, []byte(","))
+	}
+	return s.waitUnparsed(ctx, s.unparsedTimeLimit(head, c.Prepares), func(ctx context.Context) error {
 		return s.admitted.ReservePacket(ctx, admission.PacketRequest{
-			Bytes: bytes, Arrived: arrived, HoldsLocks: s.mayBlockOthers(),
+			Bytes: c.Bytes, Arrived: c.Arrived, HoldsLocks: s.mayBlockOthers(),
 			Timeout: s.vars.At(sysvar.ScreeMemoryWaitTimeout).Seconds(), Notify: s.process.SetWaitingForMemory,
 		})
 	})
+}
+
+// listItemBytes is the size of a packet that needs as much memory as the syntax tree and the plan of one item of a list.
+const listItemBytes = 64
+
+// startsWith reports whether the first word of a text is one of words.
+func (s *Session) startsWith(text string, words ...string) bool {
+	scanner := syntax.New(text, s.parser.mode)
+	first := scanner.Next().Text
+	return slices.ContainsFunc(words, func(word string) bool { return strings.EqualFold(first, word) })
+}
+
+// unparsedTimeLimit returns what is left of max_execution_time for a text that is going to run, or 0 unless that certainly applies.
+func (s *Session) unparsedTimeLimit(text string, prepares bool) time.Duration {
+	limit := s.timeLimit()
+	if limit == 0 || prepares || !s.startsWith(text, "select") || strings.Contains(text[:min(len(text), longText)], "/*+") {
+		return 0
+	}
+	return limit
+}
+
+// timeLimit returns what is left of max_execution_time after the waits before the parsing, or 0 if there is no limit.
+func (s *Session) timeLimit() time.Duration {
+	if ms := s.vars.At(sysvar.MaxExecutionTime).Int; ms > 0 {
+		return max(time.Duration(ms)*time.Millisecond-s.queuedFor, 1)
+	}
+	return 0
 }
 
 // EndCommand implements wire.Session.
@@ -108,12 +142,12 @@ func (s *Session) EndCommand() {
 var unparsed = history.ShapeKey{Digest: strings.Repeat("0", 64)}
 
 // waitUnparsed lists the session as running during wait, so that it can be seen and killed. Its error is for the client.
-func (s *Session) waitUnparsed(ctx context.Context, wait func(context.Context) error) error {
+func (s *Session) waitUnparsed(ctx context.Context, limit time.Duration, wait func(context.Context) error) error {
 	listed := connections.Statement{Since: time.Now(), Memory: new(atomic.Pointer[executor.Memory])}
 	if !s.quiet {
 		listed.Shape = s.gw.History.Local.Shapes.Of(unparsed, func() history.Shape { return history.Shape{Text: "(not parsed yet)"} })
 	}
-	ctx = s.process.Start(ctx, listed, 0)
+	ctx = s.process.Start(ctx, listed, limit)
 	defer s.process.End()
 	if err := wait(ctx); err != nil {
 		return s.refuse(ctx, err)

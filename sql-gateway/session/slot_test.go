@@ -51,9 +51,10 @@ func TestStatementsWaitForSlots(t *testing.T) {
 	writer, killed := a.connect("begin", "delete from big where id = 7"), a.connect("begin", "delete from big where id = 8")
 	release := a.occupy(0)
 	a.connect("select 1", "set @a = 1", "show processlist", "show status", "begin", "commit", "rollback")
-	requireCode(t, mysql.ErrMaxExecTimeExceeded, tryExec(t, a.connect("set max_execution_time = 50").Conn, "table big"))
-
 	long := "select * from big where id = 1 /*" + strings.Repeat("long", 1000) + "*/"
+	for _, text := range []string{"table big", long} {
+		requireCode(t, mysql.ErrMaxExecTimeExceeded, tryExec(t, a.connect("set max_execution_time = 50").Conn, text))
+	}
 	for _, text := range []string{"commit", long} {
 		done := a.start(killed, text, connections.SlotWaitState)
 		a.connect(fmt.Sprintf("kill query %d", killed.id))
@@ -98,16 +99,18 @@ func TestLockWaitersHoldNoSlot(t *testing.T) {
 	}
 }
 
-// Large statements that wait for a lock keep others from being read, but not the lock's holder.
+// While memory is short, large statements that wait for a lock keep others from being read, but not the lock's holder.
 func TestPacketsWaitForMemory(t *testing.T) {
 	parallel(t)
-	a := newAdmissionTest(t)
+	a := newAdmissionTest(t, func(s *Server) { s.gw.Packets = admission.NewPackets(s.cfg.Memory, func() bool { return true }) })
 	padded := func(text string) string { return text + " /*" + strings.Repeat("x", 1<<20) + "*/" }
 	holder := a.connect("begin", "update big set pad = 'a' where id = 1")
 	blocked := a.start(a.connect("begin"), padded("select * from big where id = 1 for update"), infoschema.LockingState)
 	impatient := a.connect("set scree_memory_wait_timeout = 0")
 	requireCode(t, value.CodeMemoryQuota, tryExec(t, impatient.Conn, padded("do 1")))
 	require.NoError(t, tryExec(t, impatient.Conn, "do 1"))
+	requireCode(t, value.CodeMemoryQuota, tryExec(t, impatient.Conn, "do 1 in (1"+strings.Repeat(",1", 10000)+")"))
+	requireCode(t, mysql.ErrMaxExecTimeExceeded, tryExec(t, a.connect("set max_execution_time = 50").Conn, padded("select 1")))
 	queued := a.start(a.connect(), padded("do 1"), connections.MemoryWaitState)
 	require.NoError(t, tryExec(t, holder.Conn, padded("update big set pad = 'b' where id = 1")))
 	require.Empty(t, queued)

@@ -39,7 +39,9 @@ func (s *conflictStore) KvPrewrite(ctx context.Context, r *kvrpcpb.PrewriteReque
 	return &kvrpcpb.PrewriteResponse{}, nil
 }
 
-func (s *conflictStore) KvBatchRollback(_ context.Context, r *kvrpcpb.BatchRollbackRequest) (*kvrpcpb.BatchRollbackResponse, error) {
+func (s *conflictStore) KvBatchRollback(
+	_ context.Context, r *kvrpcpb.BatchRollbackRequest,
+) (*kvrpcpb.BatchRollbackResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, key := range r.Keys {

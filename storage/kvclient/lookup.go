@@ -8,7 +8,8 @@ import (
 
 // sharedLookups lets concurrent callers that miss the same entry of a cache share one request. It is safe for concurrent use.
 //
-// Unlike with package singleflight, the request runs on its first caller's goroutine, and that caller's cancellation fails no other.
+// Unlike with package singleflight, the request runs on its first caller's goroutine, and that caller's cancellation fails no
+// other.
 type sharedLookups[K comparable] struct {
 	mu       sync.Mutex
 	inFlight map[K]*lookup

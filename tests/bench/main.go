@@ -1,5 +1,5 @@
-// Command bench measures Scree beside MariaDB, MySQL, Galera, DuckDB and pgvector, and prints tables in Markdown. One flag selects the
-// benchmark, such as -oltp or -analytics; -help lists them. A peer is left out if it is not installed. `make bench` writes the
+// Command bench measures Scree beside MariaDB, MySQL, Galera, DuckDB and pgvector, and prints tables in Markdown. One flag selects
+// the benchmark, such as -oltp or -analytics; -help lists them. A peer is left out if it is not installed. `make bench` writes the
 // tables to docs/reference/performance.md.
 package main
 

@@ -68,7 +68,7 @@ func updateRange(int) []string {
 	return []string{fmt.Sprintf("UPDATE t SET v = v + IF(id %% 2, 1, -1) WHERE id BETWEEN %d AND %[1]d + 199", 1+2*rand.IntN(300))}
 }
 
-// overloadLimit is what all nodes lack.
+// overloadLimit is a resource that all nodes lack.
 type overloadLimit struct {
 	name        string
 	memoryMiB   int64
@@ -168,8 +168,8 @@ func (c *faultyNodes) leaders() map[uint64]string {
 	return leaders
 }
 
-// measureLoad returns the transactions per second that clients complete under a limit. recovery is the time that one more takes once
-// they have all left, in the middle of their transactions.
+// measureLoad returns the transactions per second that clients complete under a limit. recovery is the time that one more takes
+// once they have all left, in the middle of their transactions.
 func (c *faultyNodes) measureLoad(load overloadLoad, limit overloadLimit, clients int) (rate float64, recovery time.Duration) {
 	t, root := c.t, c.nodes[0].open(c.t)
 	mustExec(t, root, "DROP TABLE IF EXISTS t", "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT, k INT, note TEXT, KEY (k))",

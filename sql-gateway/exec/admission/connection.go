@@ -8,8 +8,8 @@ import (
 	"github.com/scree-db/scree/internal/invariants"
 )
 
-// Connection holds the slot and the packet memory of one session. SetBlocked is safe for concurrent use; the other methods belong to
-// the session. The zero value is that of a session that never waits.
+// Connection holds the slot and the packet memory of one session. SetBlocked is safe for concurrent use; the other methods belong
+// to the session. The zero value is that of a session that never waits.
 //
 // Invariant: while blocked is positive, the slot does not count and the packet's ticket pauses.
 type Connection struct {
@@ -69,8 +69,8 @@ func (c *Connection) ReleaseSlot() {
 	}
 }
 
-// SetBlocked brackets a wait for something that a queued statement may have to provide, or that may take arbitrarily long. Calls may
-// nest. It never waits: a statement resumes even if that exceeds the limit, because it may hold locks by then.
+// SetBlocked brackets a wait for something that a queued statement may have to provide, or that may take arbitrarily long. Calls
+// may nest. It never waits: a statement resumes even if that exceeds the limit, because it may hold locks by then.
 func (c *Connection) SetBlocked(blocked bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +107,8 @@ func (c *Connection) SetCommitting(committing bool) {
 
 // PacketRequest describes a large command.
 type PacketRequest struct {
-	// Bytes is its size as far as it is known. Arrived is set once it has been read.
+	// Bytes is its size as far as it is known, or more if it needs more memory than others of that size.
+	// Arrived is set once it has been read.
 	Bytes      int
 	Arrived    bool
 	HoldsLocks bool
@@ -116,18 +117,16 @@ type PacketRequest struct {
 	Notify  func(waits bool)
 }
 
-// ReservePacket waits for the memory of a command. It is called before the command is read, and again afterwards. It then waits only
-// if the command has turned out larger, or its client has been slow. Errors are those of Ticket.Wait.
+// ReservePacket waits for the memory of a command. It is called before the command is read, and again afterwards. It then waits
+// only if the command has turned out larger, or its client has been slow. Errors are those of Ticket.Wait.
 func (c *Connection) ReservePacket(ctx context.Context, r PacketRequest) (err error) {
 	if c.packets == nil {
 		return nil
 	}
 	k := c.arriving
-	if c.arriving = nil; k != nil {
-		if k.Resume(); !k.covers(r.Bytes) {
-			k.release()
-			k = nil
-		}
+	if c.arriving = nil; k != nil && !k.arrive(r.Bytes) {
+		k.release()
+		k = nil
 	}
 	if k == nil {
 		if k, err = c.packets.reserve(ctx, r.Bytes, r.HoldsLocks || r.Arrived, r.Timeout, r.Notify); err != nil {

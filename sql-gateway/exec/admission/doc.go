@@ -7,6 +7,6 @@
 //
 // A Connection holds what one session has of the first two, and a Ticket what one statement has of the third.
 //
-// The queues cannot deadlock. A statement that waits for a lock, for its client or in a queue gives up its slot at once. It loses its
-// reservations of memory after pauseMax, and whoever holds a lock is then admitted however much memory is in use.
+// The queues cannot deadlock. A statement that waits for a lock, for its client or in a queue gives up its slot at once. It loses
+// its reservations of memory within a second, and whoever holds a lock is then admitted however much memory is in use.
 package admission

@@ -12,27 +12,40 @@ const (
 	packetExpansion = 16
 	// hugePacket is the size from which packets use the second queue.
 	hugePacket = 256 << 10
+	// packetPauseMax is Queue.pauseMax.
+	packetPauseMax = 250 * time.Millisecond
 )
 
 // Packets limits the memory of large commands to about that of all operators. It is safe for concurrent use.
 //
 // Huge packets have three quarters of it and a queue of their own, so that they do not hold up the others. A packet is charged from
-// its complete arrival until the end of its command, also after its reservation has lapsed.
+// its complete arrival until the end of its command. Its size is only an estimate, so after its reservation has lapsed it counts
+// only while the process is short of memory.
 type Packets struct{ queues [2]*Queue }
 
 // packetMemory is the Memory of one queue of Packets.
 type packetMemory struct {
 	of       Memory
 	quarters int64
+	isShort  func() bool
 	charged  atomic.Int64
 }
 
 func (m *packetMemory) Limit() int64 { return m.of.Limit() / 4 * m.quarters }
-func (m *packetMemory) Used() int64  { return m.charged.Load() }
 
-// NewPackets returns the queues of a gateway whose operators share memory.
-func NewPackets(memory Memory) *Packets {
-	return &Packets{[2]*Queue{{memory: &packetMemory{of: memory, quarters: 1}}, {memory: &packetMemory{of: memory, quarters: 3}}}}
+func (m *packetMemory) Used() int64 {
+	if charged := m.charged.Load(); charged > m.Limit()/2 && m.isShort() {
+		return charged
+	}
+	return 0
+}
+
+// NewPackets returns the queues of a gateway whose operators share memory. isShort is overload.IsShortOfMemory, except in tests.
+func NewPackets(memory Memory, isShort func() bool) *Packets {
+	queue := func(quarters int64) *Queue {
+		return &Queue{memory: &packetMemory{of: memory, quarters: quarters, isShort: isShort}, pauseMax: packetPauseMax}
+	}
+	return &Packets{[2]*Queue{queue(1), queue(3)}}
 }
 
 // Stats returns the current statistics.
@@ -61,10 +74,12 @@ func (p *Packets) reserve(ctx context.Context, bytes int, urgent bool, limit tim
 	return k, nil
 }
 
-// covers reports whether the packet still has a reservation for so many bytes.
-func (k *packet) covers(bytes int) bool {
+// arrive ends the reading of a packet, and reports whether it still has a reservation for so many bytes.
+func (k *packet) arrive(bytes int) bool {
+	k.Resume()
 	k.queue.mu.Lock()
 	defer k.queue.mu.Unlock()
+	k.paused = 0
 	return k.state == admitted && bytes <= k.bytes
 }
 

@@ -43,10 +43,12 @@ func TestPacketsWaitForMemory(t *testing.T) {
 	})
 }
 
-// The memory of blocked statements still counts, but not against a transaction that they may be waiting for.
+// The memory of blocked statements counts while the process is short of it, but not against a transaction that they may be waiting
+// for.
 func TestBlockedPacketsAdmitOnlyLockHolders(t *testing.T) {
 	for _, block := range []func(*client, bool){(*client).SetBlocked, (*client).SetCommitting} {
 		withGateway(t, func(g *gateway) {
+			g.short.Store(true)
 			for _, c := range g.fillPackets(megabyte, megabyte) {
 				block(c, true)
 			}
@@ -54,6 +56,9 @@ func TestBlockedPacketsAdmitOnlyLockHolders(t *testing.T) {
 			g.command("with locks", true, megabyte, megabyte)
 			time.Sleep(10 * pauseMax)
 			require.Equal(g, []string{"with locks"}, g.admitted())
+			g.short.Store(false)
+			time.Sleep(recheckInterval)
+			require.Equal(g, []string{"without locks"}, g.admitted())
 		})
 	}
 }
@@ -63,7 +68,7 @@ func TestSlowSendersBlockNobody(t *testing.T) {
 		g.fillPackets(megabyte)
 		g.command("next", false, megabyte, megabyte)
 		require.Empty(g, g.admitted())
-		time.Sleep(pauseMax)
+		time.Sleep(packetPauseMax)
 		require.Equal(g, []string{"next"}, g.admitted())
 	})
 }

@@ -32,8 +32,9 @@ const (
 // A statement with a reservation never waits for memory, and neither do its requests to the stores. If there is no reservation, the
 // first statement is admitted however much memory is in use, unless it is patient.
 type Queue struct {
-	memory  Memory
-	sizeMin int64 // of a reservation, if the limit allows it
+	memory   Memory
+	sizeMin  int64         // of a reservation, if the limit allows it
+	pauseMax time.Duration // for which a statement may pause, in all, before it loses its reservation
 
 	mu       sync.Mutex // guards the fields below, and those of all tickets
 	waiting  []*Ticket  // the patient ones last, and otherwise by arrival
@@ -63,7 +64,9 @@ func (s Stats) Plus(o Stats) Stats {
 }
 
 // NewQueue returns a queue for statements that share memory.
-func NewQueue(memory Memory) *Queue { return &Queue{memory: memory, sizeMin: firstReservation} }
+func NewQueue(memory Memory) *Queue {
+	return &Queue{memory: memory, sizeMin: firstReservation, pauseMax: pauseMax}
+}
 
 // Stats returns the current statistics.
 func (q *Queue) Stats() Stats {

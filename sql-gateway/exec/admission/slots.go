@@ -30,8 +30,8 @@ const (
 // is safe for concurrent use.
 //
 // The limit rises while statements wait and the scheduling delay is short, and falls when that is long, as in CockroachDB. A slot
-// counts for its own generation and the next. So a long statement, or one that hangs, stops counting and blocks no others. Queue and
-// the executor's scheduler govern such statements.
+// counts for its own generation and the next. So a long statement, or one that hangs, stops counting and blocks no others. Queue
+// and the executor's scheduler govern such statements.
 //
 // Invariant: one goroutine adjusts the limit for as long as statements wait or the limit is above its minimum.
 type Slots struct {

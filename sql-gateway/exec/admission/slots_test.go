@@ -22,6 +22,7 @@ type gateway struct {
 	packets *Packets
 	idle    atomic.Bool // the scheduling delay is short
 	working atomic.Bool // the process uses its core
+	short   atomic.Bool // the process is short of memory
 	granted chan string
 }
 
@@ -29,7 +30,7 @@ func withGateway(t *testing.T, test func(*gateway)) {
 	synctest.Test(t, func(t *testing.T) {
 		g, memory := &gateway{T: t, granted: make(chan string, 1000)}, new(testMemory)
 		memory.limit.Store(64 << 20)
-		g.packets = NewPackets(memory)
+		g.packets = NewPackets(memory, g.short.Load)
 		g.slots = NewSlots(1, func(pause time.Duration) overload.Sample {
 			time.Sleep(pause)
 			s := overload.Sample{Delay: time.Second, Elapsed: pause}
@@ -46,7 +47,7 @@ func withGateway(t *testing.T, test func(*gateway)) {
 			require.Equal(t, SlotStats{Limit: slotsPerCoreMin, Waited: g.slots.Stats().Waited}, g.slots.Stats())
 			require.False(t, g.slots.adjusting)
 			for _, q := range g.packets.queues {
-				require.Zero(t, q.reserved+q.memory.Used())
+				require.Zero(t, q.reserved+q.memory.(*packetMemory).charged.Load())
 			}
 		})
 		test(g)

@@ -21,7 +21,7 @@ const (
 )
 
 const (
-	// pauseMax is how long a statement may pause, in all, before it loses its reservation. Its memory stays charged.
+	// pauseMax is Queue.pauseMax for the memory of operators, which stays charged afterwards.
 	pauseMax = time.Second
 	// outsideShare is the part of the limit, 1/8, from which memory that is used outside of the queue is worth waiting for.
 	outsideShare = 8
@@ -230,11 +230,11 @@ func (t *Ticket) startPauseTimer() {
 		return
 	}
 	t.pausedSince = time.Now()
-	t.pauseTimer = time.AfterFunc(pauseMax-t.paused, func() {
+	t.pauseTimer = time.AfterFunc(t.queue.pauseMax-t.paused, func() {
 		q := t.queue
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		if t.pauseTimer != nil && t.paused+time.Since(t.pausedSince) >= pauseMax { // else it has resumed meanwhile
+		if t.pauseTimer != nil && t.paused+time.Since(t.pausedSince) >= q.pauseMax { // else it has resumed meanwhile
 			q.withdraw(t, lapsed)
 			q.dispatch()
 		}

@@ -176,8 +176,8 @@ func (l *Locks) ReleaseTable(h *LockHolder, id int64) {
 	}
 }
 
-// isAwaited reports whether a release of a table has to wake a request. A request that begins to wait later sees the release, because
-// it locks all stripes.
+// isAwaited reports whether a release of a table has to wake a request. A request that begins to wait later sees the release,
+// because it locks all stripes.
 func (l *Locks) isAwaited(id int64) bool {
 	t := l.tables[id]
 	return t != nil && t.changed != nil

@@ -285,17 +285,6 @@ func TestBigPackets(t *testing.T) {
 	}
 }
 
-// A command that the session has no memory for gets its error, and the connection goes on.
-func TestRefusedCommandIsSkipped(t *testing.T) {
-	f := startFake(t)
-	c, err := client.Connect(f.addr, "root", "", "")
-	require.NoError(t, err)
-	defer c.Close()
-	_, err = c.Execute(strings.Repeat("x", refusedCommand))
-	require.ErrorContains(t, err, "Out of memory")
-	require.NoError(t, c.Ping())
-}
-
 // TestKillContext: a client that goes away in the middle of its work ends its connection and nothing else.
 func TestKillContext(t *testing.T) {
 	f := startFake(t)

@@ -45,8 +45,7 @@ func (c *Conn) commands(ctx context.Context) error {
 	}
 }
 
-// nextCommand reads a command. A large one stays in the network's buffers until the session has memory for it. If the session refuses
-// it, only its first byte is returned.
+// nextCommand reads a command. refusal is that of readLarge.
 func (c *Conn) nextCommand(ctx context.Context) (b []byte, refusal, err error) {
 	c.io.release()
 	c.io.resetSequence()
@@ -59,17 +58,13 @@ func (c *Conn) nextCommand(ctx context.Context) (b []byte, refusal, err error) {
 	if err != nil {
 		return nil, nil, c.protocolError(err)
 	}
-	keep := c.io.limit
-	if size >= readBufferSize && size <= keep {
-		if refusal = c.session.ReserveCommand(ctx, size, false); refusal != nil {
-			keep = 1
-		}
+	if size >= readBufferSize && size <= c.io.limit {
+		b, refusal, err = c.readLarge(ctx, size)
+	} else {
+		b, err = c.io.readRest(size, c.io.limit)
 	}
-	if b, err = c.io.readRest(size, keep); err != nil {
+	if err != nil {
 		return nil, nil, c.protocolError(err)
-	}
-	if len(b) >= readBufferSize {
-		refusal = c.session.ReserveCommand(ctx, len(b), true)
 	}
 	return b, refusal, nil
 }
@@ -96,11 +91,11 @@ var ErrNoAnswer = errors.New("the connection ends without an answer")
 // answer runs a command. What the session or a decoder complains of goes to the client; an error of answer itself
 // is one of the stream.
 func (c *Conn) answer(ctx context.Context, command byte, arg []byte, refusal error) error {
-	err := refusal
-	if err == nil {
+	var err error
+	if refusal == nil {
 		err = c.guarded(ctx, command, arg)
-	} else if command == mysql.ComStmtSendLongData { // it has no answer, and its statement must not run without it
-		err = errors.Join(ErrNoAnswer, err)
+	} else {
+		err = c.refuse(ctx, command, arg, refusal)
 	}
 	broken, isBroken := errors.AsType[*streamError](err)
 	switch {

@@ -61,7 +61,7 @@ type Session interface {
 	// MaxPacket is the session's max_allowed_packet in bytes.
 	MaxPacket() int
 	// ReserveCommand waits for the memory of a large command: before it is read, and again when all of it has arrived.
-	ReserveCommand(ctx context.Context, bytes int, arrived bool) error
+	ReserveCommand(ctx context.Context, c LargeCommand) error
 	// EndCommand follows each command, also one that was refused.
 	EndCommand()
 	// ResultCollation is the MySQL id of the collation that text in results is described with; 0: each column's own.

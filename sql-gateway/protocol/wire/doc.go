@@ -11,6 +11,7 @@
 //	handshake.go    greeting, handshake response, connection attributes
 //	auth.go         mysql_native_password, caching_sha2_password (with RSA), switching between them
 //	command.go      the command loop
+//	large.go        commands that wait for memory before they are read
 //	statement.go    prepared statements, long data; execute.go decodes their parameters, fetch.go serves cursors
 //	replication.go  the commands of readers of the binary log
 //	writer.go       OK, ERR, EOF, result sets; row.go encodes rows from column batches

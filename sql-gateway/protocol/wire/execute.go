@@ -23,10 +23,7 @@ func (st *statement) decodeParams(in *cursor, loc *time.Location, room []Param) 
 	if n == 0 {
 		return nil, in.err()
 	}
-	nulls := in.take((n + 7) / 8)
-	if newTypes := in.uint8(); newTypes == 1 {
-		st.types = append(st.types[:0], in.take(2*n)...)
-	}
+	nulls := st.decodeTypes(in)
 	if in.bad || len(st.types) != 2*n {
 		return nil, errMalformed
 	}
@@ -43,6 +40,16 @@ func (st *statement) decodeParams(in *cursor, loc *time.Location, room []Param) 
 		}
 	}
 	return args, in.err()
+}
+
+// decodeTypes reads the part before the values, and returns its bitmap of NULLs.
+func (st *statement) decodeTypes(in *cursor) (nulls []byte) {
+	n := st.sql.NumParams()
+	nulls = in.take((n + 7) / 8)
+	if newTypes := in.uint8(); newTypes == 1 {
+		st.types = append(st.types[:0], in.take(2*n)...)
+	}
+	return nulls
 }
 
 // param reads one value in the binary form.

@@ -23,6 +23,7 @@ import (
 
 // fakeServer answers clients from a table of canned results, and remembers what it was asked.
 type fakeServer struct {
+	memory   chan struct{} // see delayedCommand
 	t        *testing.T
 	addr     string
 	tls      *tls.Config
@@ -237,12 +238,15 @@ func (s *fakeSession) Status() uint16 {
 func (s *fakeSession) Timeouts() Timeouts { return s.srv.timeouts }
 func (s *fakeSession) EndCommand()        {}
 
-// refusedCommand is a size from which the session has no memory for a command, within a kilobyte.
-const refusedCommand = 777 << 10
+// The session has no memory for a command of about refusedCommand bytes. One of about delayedCommand waits for fakeServer.memory.
+const refusedCommand, delayedCommand = 777 << 10, 33 << 10
 
-func (s *fakeSession) ReserveCommand(_ context.Context, bytes int, _ bool) error {
-	if bytes>>10 == refusedCommand>>10 {
-		return mysql.NewErr(mysql.ErrOutofMemory, bytes)
+func (s *fakeSession) ReserveCommand(_ context.Context, c LargeCommand) error {
+	switch c.Bytes >> 10 {
+	case refusedCommand >> 10:
+		return mysql.NewErr(mysql.ErrOutofMemory, c.Bytes)
+	case delayedCommand >> 10:
+		<-s.srv.memory
 	}
 	return nil
 }

@@ -231,21 +231,27 @@ func (s *socket) stopWatch() bool {
 func (s *socket) watch() {
 	ended := make(chan struct{})
 	defer close(ended)
-	if !s.enterWatch(ended) {
-		return
+	if s.enterWatch(ended) && s.readAhead() {
+		s.gone()
 	}
+}
+
+// readAhead reads until the deadline or earlyMax, and reports whether the stream has ended before.
+func (s *socket) readAhead() (ended bool) {
 	var buf [512]byte
 	for len(s.early) < earlyMax {
 		n, err := s.Conn.Read(buf[:])
-		s.early = append(s.early, buf[:n]...)
-		if errors.Is(err, os.ErrDeadlineExceeded) {
-			return
-		}
-		if err != nil {
-			s.gone()
-			return
+		if s.early = append(s.early, buf[:n]...); err != nil {
+			return !errors.Is(err, os.ErrDeadlineExceeded)
 		}
 	}
+	return false
+}
+
+// hasEnded reports whether the client has closed its connection behind what has been read. No watch may be running.
+func (s *socket) hasEnded() bool {
+	const arrival = 2 * time.Millisecond // of an end that was queued behind the last bytes
+	return s.setReadBy(time.Now().Add(arrival)) != nil || s.readAhead()
 }
 
 // enterWatch reports whether the watch is wanted: the command that runs is the one that ran when the timer fired before. From then on stopWatch

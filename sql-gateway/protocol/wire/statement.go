@@ -138,6 +138,7 @@ func (c *Conn) execute(ctx context.Context, arg []byte) error {
 	}
 	defer st.clearLong()
 	if st.longErr != nil {
+		st.decodeTypes(&in) // the client does not repeat them
 		return st.longErr
 	}
 	call := &c.call
