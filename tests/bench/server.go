@@ -146,10 +146,11 @@ func newMySQL(binary, dir string) *process {
 		return nil
 	}
 	port, storage := freePort(), []string{"--no-defaults", "--user=" + account.Username, "--datadir=" + dir}
-	p := &process{label: "MySQL", mysql: port, binary: binary, env: []string{"TZ=" + serverZone}, args: slices.Concat(storage, []string{
+	p := &process{label: "MySQL", mysql: port, binary: binary, env: []string{"TZ=" + serverZone}}
+	p.args = slices.Concat(storage, []string{
 		"--socket=" + filepath.Join(dir, "s.sock"), "--port=" + strconv.Itoa(port), "--bind-address=127.0.0.1", "--mysqlx=OFF",
 		"--local-infile=1", "--max-connections=1000", "--skip-log-bin", "--performance-schema=OFF", "--tls-version=",
-		"--innodb-buffer-pool-size=4G", "--innodb-flush-log-at-trx-commit=1", "--innodb-redo-log-capacity=1G"})}
+		"--innodb-buffer-pool-size=4G", "--innodb-flush-log-at-trx-commit=1", "--innodb-redo-log-capacity=1G"})
 	p.prepare = func() error {
 		if out, err := exec.Command(binary, append(storage, "--initialize-insecure")...).CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, bytes.TrimSpace(out))
