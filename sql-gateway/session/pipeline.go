@@ -156,8 +156,6 @@ func (e *execution) runAttempt() error {
 	}
 	e.admission.setPaused(true) // a commit may wait for locks
 	defer e.admission.setPaused(false)
-	e.s.admitted.SetCommitting(true)
-	defer e.s.admitted.SetCommitting(false)
 	return e.commitAndReply(res)
 }
 

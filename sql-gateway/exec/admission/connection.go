@@ -11,17 +11,15 @@ import (
 // Connection holds the slot and the packet memory of one session. SetBlocked is safe for concurrent use; the other methods belong
 // to the session. The zero value is that of a session that never waits.
 //
-// Invariant: while blocked is positive, the slot does not count and the packet's ticket pauses.
+// Invariant: while blocked is positive, the slot does not count.
 type Connection struct {
 	slots   *Slots
 	packets *Packets
-	// arriving is the reservation of a packet that is being read. It pauses, because the client may be slow.
-	arriving *packet
+	packet  *packet // of the current command, or nil
 
-	mu         sync.Mutex // guards the fields below; the session reads hasSlot and packet without it
+	mu         sync.Mutex // guards the fields below; the session reads hasSlot without it
 	hasSlot    bool
 	generation generation
-	packet     *packet
 	blocked    int
 }
 
@@ -81,27 +79,12 @@ func (c *Connection) SetBlocked(blocked bool) {
 	if invariants.Enabled && c.blocked < 0 {
 		invariants.Failf("a connection resumes more often than it blocks")
 	}
-	if before == (c.blocked > 0) {
-		return
-	}
 	switch {
-	case !c.hasSlot:
+	case !c.hasSlot || before == (c.blocked > 0):
 	case blocked:
 		c.slots.release(c.generation)
 	default:
 		c.slots.held.add(c.generation, 1)
-	}
-	c.SetCommitting(blocked)
-}
-
-// SetCommitting brackets a commit. That keeps its slot, but may wait for locks.
-func (c *Connection) SetCommitting(committing bool) {
-	switch {
-	case c.packet == nil:
-	case committing:
-		c.packet.Pause()
-	default:
-		c.packet.Resume()
 	}
 }
 
@@ -123,45 +106,27 @@ func (c *Connection) ReservePacket(ctx context.Context, r PacketRequest) (err er
 	if c.packets == nil {
 		return nil
 	}
-	k := c.arriving
-	if c.arriving = nil; k != nil && !k.arrive(r.Bytes) {
-		k.release()
-		k = nil
-	}
-	if k == nil {
-		if k, err = c.packets.reserve(ctx, r.Bytes, r.HoldsLocks || r.Arrived, r.Timeout, r.Notify); err != nil {
+	if c.packet == nil || !c.packet.covers(r.Bytes) {
+		c.releasePacket()
+		if c.packet, err = c.packets.reserve(ctx, r.Bytes, r.HoldsLocks || r.Arrived, r.Timeout, r.Notify); err != nil {
 			return err
 		}
 	}
-	if !r.Arrived {
-		k.Pause()
-		c.arriving = k
-		return nil
+	if r.Arrived {
+		c.packet.charge()
 	}
-	k.charge()
-	c.setPacket(k)
 	return nil
 }
 
-func (c *Connection) setPacket(k *packet) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (c *Connection) releasePacket() {
 	if c.packet != nil {
 		c.packet.release()
-	}
-	if c.packet = k; c.blocked > 0 {
-		c.SetCommitting(true)
+		c.packet = nil
 	}
 }
 
 // EndCommand returns all that the session holds.
 func (c *Connection) EndCommand() {
 	c.ReleaseSlot()
-	if c.arriving != nil {
-		c.arriving.release()
-		c.arriving = nil
-	}
-	if c.packet != nil {
-		c.setPacket(nil)
-	}
+	c.releasePacket()
 }

@@ -12,15 +12,16 @@ const (
 	packetExpansion = 16
 	// hugePacket is the size from which packets use the second queue.
 	hugePacket = 256 << 10
-	// packetPauseMax is Queue.pauseMax.
-	packetPauseMax = 250 * time.Millisecond
+	// packetReservationTime is how long a reservation lasts. By then the heap shows most of what the command really needs.
+	packetReservationTime = 500 * time.Millisecond
 )
 
 // Packets limits the memory of large commands to about that of all operators. It is safe for concurrent use.
 //
-// Huge packets have three quarters of it and a queue of their own, so that they do not hold up the others. A packet is charged from
-// its complete arrival until the end of its command. Its size is only an estimate, so after its reservation has lapsed it counts
-// only while the process is short of memory.
+// A packet's size gives only an estimate, and its command may be slow or blocked for any time. So its reservation lapses soon,
+// whatever the command does. From then until the end of the command, the packet counts only while the process is short of memory.
+//
+// Huge packets have three quarters of the limit and a queue of their own, so that they do not hold up the others.
 type Packets struct{ queues [2]*Queue }
 
 // packetMemory is the Memory of one queue of Packets.
@@ -43,7 +44,7 @@ func (m *packetMemory) Used() int64 {
 // NewPackets returns the queues of a gateway whose operators share memory. isShort is overload.IsShortOfMemory, except in tests.
 func NewPackets(memory Memory, isShort func() bool) *Packets {
 	queue := func(quarters int64) *Queue {
-		return &Queue{memory: &packetMemory{of: memory, quarters: quarters, isShort: isShort}, pauseMax: packetPauseMax}
+		return &Queue{memory: &packetMemory{of: memory, quarters: quarters, isShort: isShort}, pauseMax: packetReservationTime}
 	}
 	return &Packets{[2]*Queue{queue(1), queue(3)}}
 }
@@ -71,15 +72,14 @@ func (p *Packets) reserve(ctx context.Context, bytes int, urgent bool, limit tim
 		k.Close()
 		return nil, err
 	}
+	k.Pause() // so that it lapses
 	return k, nil
 }
 
-// arrive ends the reading of a packet, and reports whether it still has a reservation for so many bytes.
-func (k *packet) arrive(bytes int) bool {
-	k.Resume()
+// covers reports whether the packet still has a reservation for so many bytes.
+func (k *packet) covers(bytes int) bool {
 	k.queue.mu.Lock()
 	defer k.queue.mu.Unlock()
-	k.paused = 0
 	return k.state == admitted && bytes <= k.bytes
 }
 

@@ -35,7 +35,6 @@ func TestPacketsWaitForMemory(t *testing.T) {
 		g.command("huge", false, megabyte, megabyte)
 		g.command("with locks", true, megabyte, megabyte)
 		g.command("small", false, 20<<10, 20<<10)
-		time.Sleep(10 * pauseMax)
 		require.Equal(g, []string{"small"}, g.admitted())
 		holders[0].leave()
 		holders[1].leave()
@@ -43,24 +42,19 @@ func TestPacketsWaitForMemory(t *testing.T) {
 	})
 }
 
-// The memory of blocked statements counts while the process is short of it, but not against a transaction that they may be waiting
-// for.
-func TestBlockedPacketsAdmitOnlyLockHolders(t *testing.T) {
-	for _, block := range []func(*client, bool){(*client).SetBlocked, (*client).SetCommitting} {
-		withGateway(t, func(g *gateway) {
-			g.short.Store(true)
-			for _, c := range g.fillPackets(megabyte, megabyte) {
-				block(c, true)
-			}
-			g.command("without locks", false, megabyte, megabyte)
-			g.command("with locks", true, megabyte, megabyte)
-			time.Sleep(10 * pauseMax)
-			require.Equal(g, []string{"with locks"}, g.admitted())
-			g.short.Store(false)
-			time.Sleep(recheckInterval)
-			require.Equal(g, []string{"without locks"}, g.admitted())
-		})
-	}
+// Long commands count while the process is short of memory, but not against a transaction that they may be waiting for.
+func TestShortageAdmitsOnlyLockHolders(t *testing.T) {
+	withGateway(t, func(g *gateway) {
+		g.short.Store(true)
+		g.fillPackets(megabyte, megabyte)
+		g.command("without locks", false, megabyte, megabyte)
+		g.command("with locks", true, megabyte, megabyte)
+		time.Sleep(10 * packetReservationTime)
+		require.Equal(g, []string{"with locks"}, g.admitted())
+		g.short.Store(false)
+		time.Sleep(recheckInterval)
+		require.Equal(g, []string{"without locks"}, g.admitted())
+	})
 }
 
 func TestSlowSendersBlockNobody(t *testing.T) {
@@ -68,7 +62,7 @@ func TestSlowSendersBlockNobody(t *testing.T) {
 		g.fillPackets(megabyte)
 		g.command("next", false, megabyte, megabyte)
 		require.Empty(g, g.admitted())
-		time.Sleep(packetPauseMax)
+		time.Sleep(packetReservationTime)
 		require.Equal(g, []string{"next"}, g.admitted())
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/internal/waits"
 )
 
@@ -230,7 +231,7 @@ func (t *Ticket) startPauseTimer() {
 		return
 	}
 	t.pausedSince = time.Now()
-	t.pauseTimer = time.AfterFunc(t.queue.pauseMax-t.paused, func() {
+	t.pauseTimer = time.AfterFunc(overload.Stretch(t.queue.pauseMax)-t.paused, func() {
 		q := t.queue
 		q.mu.Lock()
 		defer q.mu.Unlock()
