@@ -192,19 +192,18 @@ func TestLongStatementsStopCounting(t *testing.T) {
 	}
 }
 
-func TestWaitersThatAreAboutToLeaveAreSkipped(t *testing.T) {
+func TestRetryStormServesNewestFirst(t *testing.T) {
 	withGateway(t, func(g *gateway) {
 		holders := g.fillSlots()
 		g.statement("patient", medium)
 		time.Sleep(1500 * time.Millisecond)
-		impatient := g.statement("gone", medium)
+		impatient := g.statements(stormWaiters, medium)
 		time.Sleep(200 * time.Millisecond)
 		g.statement("about to leave", medium)
 		time.Sleep(700 * time.Millisecond)
 		g.statement("recent", medium)
 		time.Sleep(100 * time.Millisecond)
-		impatient.leave()
-		for _, c := range holders {
+		for _, c := range append(impatient, holders...) {
 			c.leave()
 		}
 		require.Equal(g, []string{"patient", "recent", "about to leave"}, g.admitted())

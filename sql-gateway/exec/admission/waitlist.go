@@ -3,7 +3,6 @@ package admission
 import (
 	"cmp"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/scree-db/scree/executor/priority"
@@ -38,22 +37,31 @@ type waiter struct {
 
 // waitList orders waiters by class, and then by arrival.
 //
-// If clients time out and retry, that order would serve only those that are about to leave, and none would get an answer. While
-// waiters leave, the list therefore skips those that have waited between half and twice as long as the last one that left.
+// If clients time out and retry, that order would serve only those that are about to leave, and none would get an answer. In such a
+// retry storm, the newest waiter without locks goes first. One that has waited twice as long as any that has left is patient, and
+// keeps its turn.
 type waitList struct {
 	lines    [classes][]*waiter
 	served   [classes]time.Time
 	arrivals uint64
-	// patience is how long the last waiter that left had waited. leftAt has the times at which the last ones left, newest first.
-	patience time.Duration
-	leftAt   [stormWaiters]time.Time
+	left     [stormWaiters]departure // the last ones, newest first
+}
+
+type departure struct {
+	at     time.Time
+	waited time.Duration
 }
 
 // Clients are in a retry storm while stormWaiters leave within stormPeriod.
 const stormWaiters, stormPeriod = 8, time.Second
 
 func (l *waitList) inStorm(now time.Time) bool {
-	return now.Sub(l.leftAt[stormWaiters-1]) < stormPeriod
+	return now.Sub(l.left[stormWaiters-1].at) < stormPeriod
+}
+
+// isPatient reports whether a waiter has outlasted the timeouts of the clients that leave.
+func (l *waitList) isPatient(w *waiter, now time.Time) bool {
+	return !slices.ContainsFunc(l.left[:], func(d departure) bool { return now.Sub(w.since) < 2*d.waited })
 }
 
 func (l *waitList) add(class Class, now time.Time) *waiter {
@@ -73,8 +81,8 @@ func (l *waitList) pop(now time.Time) *waiter {
 		}
 	}
 	line, at := l.lines[next], 0
-	if now.Sub(l.leftAt[0]) < 2*l.patience && now.Sub(line[0].since) < 2*l.patience {
-		at = sort.Search(len(line), func(i int) bool { return now.Sub(line[i].since) < l.patience/2 }) % len(line)
+	if next != HoldsLocks && l.inStorm(now) && !l.isPatient(line[0], now) {
+		at = len(line) - 1
 	}
 	l.served[next] = now
 	return l.removeAt(next, at)
@@ -85,8 +93,8 @@ func (l *waitList) abandon(w *waiter, now time.Time) bool {
 	at, found := slices.BinarySearchFunc(l.lines[w.class], w, func(a, b *waiter) int { return cmp.Compare(a.arrival, b.arrival) })
 	if found {
 		l.removeAt(w.class, at)
-		copy(l.leftAt[1:], l.leftAt[:])
-		l.patience, l.leftAt[0] = now.Sub(w.since), now
+		copy(l.left[1:], l.left[:])
+		l.left[0] = departure{now, now.Sub(w.since)}
 	}
 	return found
 }
