@@ -144,7 +144,7 @@ faults: build ## each fault of a node, with the table of performance.md (needs r
 	$(BINARY) $(GO) test -count 1 -timeout 2h -v -run TestNodeFaults ./tests/process -args -node-faults '$(FAULTS)' -fault-time 10s
 
 overloads: build ## each load under each limit, with the table of overload.md (needs root and nftables); OVERLOADS=regexp selects some
-	$(BINARY) $(GO) test -count 1 -timeout 2h -v -run TestOverload ./tests/process -args -overloads '$(OVERLOADS)' -overload-time 10s
+	$(BINARY) $(GO) test -count 1 -timeout 2h -v -run TestOverload ./tests/process -args -overloads '$(OVERLOADS)' -overload-time 8s
 
 node-tasks: build ## the operator's tasks for nodes in random order: make node-tasks TASKS=45 SEED=7
 	$(BINARY) $(GO) test -count 1 -timeout 4h -v -run TestNodeTasks ./tests/process -args \

@@ -36,6 +36,7 @@ touch "$dir/queries"
   echo >>"$dir/queries"
   sleep 1
 done) &
+analyst=$!
 
 # mebibytes PATTERN sums the matching metrics.
 mebibytes() { curl -fs "http://127.0.0.1:$((20180 + offset))/metrics" | awk "/^$1/ { sum += \$2 } END { printf \"%.0f\", sum / 2^20 }"; }
@@ -50,3 +51,5 @@ sysbench --mysql-host=127.0.0.1 --mysql-port="$port" --mysql-user=root --mysql-d
       "$(mebibytes process_resident_memory_bytes) |"
     : >"$dir/queries"
   done
+touch "$dir/done"
+wait $analyst

@@ -180,13 +180,16 @@ func (c *faultyNodes) measureLoad(load overloadLoad, limit overloadLimit, client
 	for node := range c.nodes {
 		defer limit.impose(c, node)()
 	}
-	run.start()
-	require.NoError(t, clock.Sleep(t.Context(), *overloadTime/3))
-	rate = run.rate(*overloadTime) / overloadTime.Seconds()
-	run.stop()
+	// The last transactions count with their time, because one may take longer than the whole period.
 	begin := time.Now()
-	require.NoError(t, run.attempt(c.clients[0], func(conn *sql.Conn) error { return run.transact(t.Context(), conn, 0) }))
-	recovery = time.Since(begin)
+	run.runFor(*overloadTime, false)
+	rate = float64(run.commits.Load()) / time.Since(begin).Seconds()
+	if clients == load.clients {
+		run.runFor(*overloadTime/3, true)
+		begin = time.Now()
+		require.NoError(t, run.attempt(c.clients[0], func(conn *sql.Conn) error { return run.transact(t.Context(), conn, 0) }))
+		recovery = time.Since(begin)
+	}
 	run.check()
 	return rate, recovery
 }
@@ -202,7 +205,7 @@ type overloadRun struct {
 
 func newOverloadRun(c *faultyNodes, load overloadLoad, clients int) *overloadRun {
 	r := &overloadRun{load: load, nodes: c.clients, conns: make([]*sql.Conn, clients)}
-	r.t, r.errors = c.t, map[string]int{}
+	r.t, r.ctx = c.t, c.t.Context()
 	for i := range r.conns {
 		var err error
 		r.conns[i], err = r.nodes[i%len(r.nodes)].Conn(r.t.Context())
@@ -211,48 +214,63 @@ func newOverloadRun(c *faultyNodes, load overloadLoad, clients int) *overloadRun
 	return r
 }
 
-func (r *overloadRun) start() {
-	ctx, cancel := context.WithCancel(r.t.Context())
+// runFor returns when the clients have ended their last transactions, or have disconnected in the middle of them if abrupt is set.
+func (r *overloadRun) runFor(period time.Duration, abrupt bool) {
+	running, stop := context.WithTimeout(r.ctx, period)
+	defer stop()
+	ctx := r.ctx
+	if abrupt {
+		ctx = running
+	}
 	var clients sync.WaitGroup
-	r.ctx = r.t.Context() // a cancelled COMMIT has an unknown outcome, which makes the history weaker
-	r.stop = func() { cancel(); clients.Wait() }
-	r.t.Cleanup(r.stop)
 	for i := range r.conns {
-		clients.Go(func() { r.runClient(ctx, i) })
+		clients.Go(func() {
+			for running.Err() == nil {
+				r.runTransaction(running, ctx, i)
+			}
+		})
 	}
 	for _, db := range r.nodes {
 		r.running.Go(func() {
-			for clock.Sleep(ctx, loadInterval) == nil {
+			for clock.Sleep(running, loadInterval) == nil {
 				r.report(errors.Join(r.attempt(db, r.appendToLists), r.attempt(db, r.readLists)))
 			}
 		})
 	}
+	clients.Wait()
 }
 
-func (r *overloadRun) runClient(ctx context.Context, client int) {
-	conn := r.conns[client]
-	for ctx.Err() == nil {
+// runTransaction first connects if necessary, until connecting ends.
+func (r *overloadRun) runTransaction(connecting, ctx context.Context, client int) {
+	if r.conns[client] == nil {
 		var err error
-		if conn == nil {
-			conn, err = r.nodes[client%len(r.nodes)].Conn(ctx)
+		r.conns[client], err = r.nodes[client%len(r.nodes)].Conn(connecting)
+		if connecting.Err() != nil { // the driver may have closed even a connection that it returns
+			r.disconnect(client)
+			return
 		}
-		limited, cancel := context.WithTimeout(ctx, cmp.Or(r.load.timeout, time.Hour))
-		if err == nil {
-			err = r.transact(limited, conn, client)
+		if r.report(err); err != nil {
+			return
 		}
-		if err == nil {
-			r.commits.Add(1)
-		} else if limited.Err() == nil {
-			r.report(err)
-		}
-		if conn != nil && (err != nil || limited.Err() != nil) {
-			_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // closes it, with its transaction
-			conn = nil
-		}
-		cancel()
 	}
-	if conn != nil {
-		assert.NoError(r.t, conn.Close())
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.load.timeout, time.Hour))
+	defer cancel()
+	err := r.transact(ctx, r.conns[client], client)
+	if err == nil {
+		r.commits.Add(1)
+	} else if ctx.Err() == nil {
+		r.report(err)
+	}
+	if err != nil || ctx.Err() != nil {
+		r.disconnect(client)
+	}
+}
+
+// disconnect closes a client's connection, with its transaction.
+func (r *overloadRun) disconnect(client int) {
+	if conn := r.conns[client]; conn != nil {
+		_ = conn.Raw(func(any) error { return driver.ErrBadConn }) // it returns that error
+		r.conns[client] = nil
 	}
 }
 
@@ -274,6 +292,9 @@ func (r *overloadRun) report(err error) {
 
 func (r *overloadRun) check() {
 	r.running.Wait()
+	for client := range r.conns {
+		r.disconnect(client)
+	}
 	for _, db := range r.nodes {
 		require.NoError(r.t, r.attempt(db, r.readLists))
 	}
