@@ -94,19 +94,20 @@ func (s *Session) admitText(ctx context.Context, text string, prepares bool) err
 // ReserveCommand implements wire.Session.
 func (s *Session) ReserveCommand(ctx context.Context, c wire.LargeCommand) error {
 	head := string(c.Text[:min(len(c.Text), longText)])
-	if c.Arrived && !s.startsWith(head, "insert", "replace") { // the rows of these get no syntax tree
+	inserts := c.Arrived && s.startsWith(head, "insert", "replace")
+	if c.Arrived && !inserts { // the rows of these get no syntax tree
 		c.Bytes += listItemBytes * bytes.Count(c.Text, []byte(","))
 	}
 	return s.waitUnparsed(ctx, s.unparsedTimeLimit(head, c.Prepares), func(ctx context.Context) error {
 		return s.admitted.ReservePacket(ctx, admission.PacketRequest{
-			Bytes: c.Bytes, Arrived: c.Arrived, HoldsLocks: s.mayBlockOthers(),
+			Bytes: c.Bytes, Arrived: c.Arrived, Inserts: inserts, HoldsLocks: s.mayBlockOthers(),
 			Timeout: s.vars.At(sysvar.ScreeMemoryWaitTimeout).Seconds(), Notify: s.process.SetWaitingForMemory,
 		})
 	})
 }
 
 // listItemBytes is the size of a packet that needs as much memory as the syntax tree and the plan of one item of a list.
-const listItemBytes = 64
+const listItemBytes = 32
 
 // startsWith reports whether the first word of a text is one of words.
 func (s *Session) startsWith(text string, words ...string) bool {

@@ -21,6 +21,7 @@ type Connection struct {
 	hasSlot    bool
 	generation generation
 	blocked    int
+	insert     *packet // packet, while its reservation lasts for packetInsertTime
 }
 
 // Init subjects a zero Connection to the queues of its gateway.
@@ -79,6 +80,10 @@ func (c *Connection) SetBlocked(blocked bool) {
 	if invariants.Enabled && c.blocked < 0 {
 		invariants.Failf("a connection resumes more often than it blocks")
 	}
+	if c.insert != nil {
+		c.insert.lapseAfter(packetReservationTime)
+		c.insert = nil
+	}
 	switch {
 	case !c.hasSlot || before == (c.blocked > 0):
 	case blocked:
@@ -91,9 +96,10 @@ func (c *Connection) SetBlocked(blocked bool) {
 // PacketRequest describes a large command.
 type PacketRequest struct {
 	// Bytes is its size as far as it is known, or more if it needs more memory than others of that size.
-	// Arrived is set once it has been read.
+	// Arrived is set once it has been read, and Inserts if it then turns out to be an INSERT or REPLACE.
 	Bytes      int
 	Arrived    bool
+	Inserts    bool
 	HoldsLocks bool
 	// Timeout and Notify are those of Ticket.Init and Ticket.Wait.
 	Timeout time.Duration
@@ -115,11 +121,22 @@ func (c *Connection) ReservePacket(ctx context.Context, r PacketRequest) (err er
 	if r.Arrived {
 		c.packet.charge()
 	}
+	if r.Inserts {
+		c.packet.lapseAfter(packetInsertTime)
+		c.setInsert(c.packet)
+	}
 	return nil
+}
+
+func (c *Connection) setInsert(k *packet) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.insert = k
 }
 
 func (c *Connection) releasePacket() {
 	if c.packet != nil {
+		c.setInsert(nil)
 		c.packet.release()
 		c.packet = nil
 	}

@@ -8,12 +8,14 @@ import (
 
 const (
 	// packetExpansion is the memory of a statement as a multiple of its packet: the text, its syntax tree or rows, the transaction's
-	// buffer, and the requests and log entries of the commit.
-	packetExpansion = 16
+	// buffer, and the requests and log entries of the commit. Half of it is for the stores, which usually share the gateways' memory.
+	packetExpansion = 32
 	// hugePacket is the size from which packets use the second queue.
 	hugePacket = 256 << 10
 	// packetReservationTime is how long a reservation lasts. By then the heap shows most of what the command really needs.
 	packetReservationTime = 500 * time.Millisecond
+	// packetInsertTime replaces it for an insert that is not blocked. That needs most of its memory last, in its commit.
+	packetInsertTime = 15 * time.Second
 )
 
 // Packets limits the memory of large commands to about that of all operators. It is safe for concurrent use.
@@ -81,6 +83,15 @@ func (k *packet) covers(bytes int) bool {
 	k.queue.mu.Lock()
 	defer k.queue.mu.Unlock()
 	return k.state == admitted && bytes <= k.bytes
+}
+
+// lapseAfter sets the remaining time of the reservation.
+func (k *packet) lapseAfter(d time.Duration) {
+	k.queue.mu.Lock()
+	defer k.queue.mu.Unlock()
+	k.stopPauseTimer()
+	k.paused = k.queue.pauseMax - d
+	k.startPauseTimer()
 }
 
 func (k *packet) charge() {
