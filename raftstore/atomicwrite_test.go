@@ -148,6 +148,7 @@ func TestAtomicWriteAcrossApplyLoops(t *testing.T) {
 	m, _ := bootDriven(t, vfs.NewMem(), raftstore.Config{ApplyLoops: 64})
 	defer m.stop()
 	splitInThree(t, m)
+	m.awaitAtomicWrites()
 	require.NoError(t, m.putAtomic("", "1"))
 	require.Equal(t, []string{"1", "1", "1"}, m.values(""))
 	require.Eventually(t, func() bool { return raftstore.ApplyTime(m.store) > 0 }, time.Minute, time.Millisecond)
