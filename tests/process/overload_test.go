@@ -216,8 +216,9 @@ func newOverloadRun(c *faultyNodes, load overloadLoad, clients int) *overloadRun
 
 // runFor returns when the clients have ended their last transactions, or have disconnected in the middle of them if abrupt is set.
 func (r *overloadRun) runFor(period time.Duration, abrupt bool) {
-	running, stop := context.WithTimeout(r.ctx, period)
+	running, stop := context.WithCancel(r.ctx) // a dial can notice a deadline before the context does
 	defer stop()
+	defer time.AfterFunc(period, stop).Stop()
 	ctx := r.ctx
 	if abrupt {
 		ctx = running
