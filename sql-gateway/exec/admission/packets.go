@@ -20,8 +20,8 @@ const (
 
 // Packets limits the memory of large commands to about that of all operators. It is safe for concurrent use.
 //
-// A packet's size gives only an estimate, and its command may be slow or blocked for any time. So its reservation lapses soon,
-// whatever the command does. From then until the end of the command, the packet counts only while the process is short of memory.
+// A packet's size gives only an estimate, and its command may be slow or blocked for any time. So its reservation has a time
+// limit. From then until the end of the command, the packet counts only while the process is short of memory.
 //
 // Huge packets have three quarters of the limit and a queue of their own, so that they do not hold up the others.
 type Packets struct{ queues [2]*Queue }
