@@ -31,3 +31,8 @@ linters:
     rules:
       - linters: [revive]
         text: should be of the form # the comment of a group of types is that of none of them
+      - linters: [staticcheck]
+        path: ^(sql-gateway|tests)/
+        text: "is deprecated: only the SQL gateway needs it"
+      - linters: [staticcheck]
+        text: S2 is superseded # released files have that format

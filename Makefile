@@ -63,10 +63,13 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults overloads node-tasks sim sim-txn differential coverage contexts histories isolation idioms privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo serial steady judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels mysqld duckdb duckdb-update duckdb-driver tpcds debian
+.PHONY: help help-all pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults overloads node-tasks standby sim sim-txn differential coverage contexts histories isolation idioms footprints privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo serial steady judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels mysqld duckdb duckdb-update duckdb-driver tpcds debian
 
-help: ## list the targets
-	@awk 'BEGIN {FS = ":.*## "} /^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help: TARGETS = build|run|dev|fmt|check|test|lint|reference|bench|release|clean|help-all
+help-all: TARGETS = [a-z-]+
+help help-all:
+	@awk 'BEGIN {FS = ":.*## "} /^($(TARGETS)):.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help-all: ## list all targets; CONTRIBUTING.md describes them
 
 build: ## build bin/scree
 	$(GO) build -ldflags "-w $(LDFLAGS)" -o bin/scree ./cmd/scree
@@ -150,6 +153,9 @@ node-tasks: build ## the operator's tasks for nodes in random order: make node-t
 	$(BINARY) $(GO) test -count 1 -timeout 4h -v -run TestNodeTasks ./tests/process -args \
 		-node-tasks $(or $(TASKS),45) -node-seed $(or $(SEED),$(shell date +%j | sed 's/^0*//'))
 
+standby: build ## the manual's procedures for a standby cluster, on three nodes a side
+	$(BINARY) $(GO) test -count 1 -timeout 1h -v -run 'TestStandby$$' ./tests/process -args -standby-nodes
+
 sim: ## stores in a seeded simulation: make sim SEEDS=1000 FIRST=1 TESTS=.; make sim SEED=7 replays one and prints its trace
 	$(SIM) ./raftstore/raftsim $(SIMARGS)
 
@@ -182,6 +188,10 @@ isolation: build ## the isolation scripts on the clusters that the seeds choose:
 idioms: build ## applications' locking idioms in random orders: make idioms ORDERS=50 SEED=10 FAULTS=transfer,split,kill, or JUDGE=DSN
 	$(BINARY) $(GO) test -count 1 -timeout 24h -v -parallel 12 -run TestIdioms ./tests/isolation -args -first $(or $(SEED),2) -seeds 1 \
 		-orders $(or $(ORDERS),50) -faults '$(FAULTS)' -judge '$(JUDGE)'
+
+footprints: build ## what generated statements lock, against MySQL 8.4: make footprints JUDGE=DSN SEEDS=8 STATEMENTS=150, or SEED=7
+	$(BINARY) $(GO) test -count 1 -timeout 24h -v ./tests/footprints -args -judge '$(or $(JUDGE),$(error JUDGE is not set))' \
+		-first $(or $(SEED),$(FIRST)) -seeds $(if $(SEED),1,$(SEEDS)) -statements $(STATEMENTS)
 
 privileges: build ## recorded and random grants on the cluster that the seed chooses: make privileges SEED=9
 	$(BINARY) $(GO) test -count 1 -timeout 1h -v -run TestAccess ./tests/judge -args -seed $(or $(SEED),$(FIRST))
@@ -232,6 +242,7 @@ bench-analytics: release bin/bench ## the analytical sets beside DuckDB, with an
 	if $(MAKE) tpcds; then $(ANALYTICS) -set tpcds; fi
 	if $(MAKE) debian; then $(ANALYTICS) -set debian && $(ANALYTICS) -set languages; fi
 	bin/bench -reports bin/reports -publish docs/reference/performance.md
+	bin/bench -files -scale 1 -runs 4 $(PEER) $(PUBLISH) files
 
 bench: release tools bin/bench ## Scree beside MariaDB, MySQL, Galera and DuckDB; rewrites the tables and the chart of performance.md
 	-$(MAKE) mysqld
@@ -244,10 +255,9 @@ bench: release tools bin/bench ## Scree beside MariaDB, MySQL, Galera and DuckDB
 	bin/bench -bulk 200000 -topology nodes $(PUBLISH) bulk
 	$(MAKE) -o release -o bin/bench bench-analytics # linking again would mark the version as modified
 
-bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed workloads; takes about three hours
+bench-long: release tools bin/bench ## microbenchmarks, larger tables, views and vectors; takes hours
 	GOGC=100 $(GO) test -run '^$$' -bench . -benchtime 1s ./codec/... ./executor/... ./internal/simd ./storage/... ./raftstore/... ./coprocessor/...
 	GOGC=100 $(GO) test -run '^$$' -bench 'RowLeaf|ColumnLeaf|Overwritten|Cancel' -benchtime 10x ./tests/bench
-	$(GO) run ./tests/bench/kv
 	bin/bench -oltp
 	bin/bench $(OLTP) -topology nodes -spread -workloads 'write_only|serializable'
 	bin/bench -oltp -log-bin -workloads 'write_only|insert' -rows 20000 -connections 8 -time 5s -rounds 3
@@ -259,14 +269,9 @@ bench-long: release tools bin/bench ## microbenchmarks, larger tables and mixed 
 	-$(MAKE) -k duckdb duckdb-driver
 	for topology in playground production; do for set in tpch heavy; do \
 		bin/bench -analytics $(PEER) -set $$set -scale 10 -runs 3 -topology $$topology || exit 1; done; done
-	bin/bench -scaleout 1,3,6 -scale 1 -runs 5
 	bin/bench -capacity 4,6,9 -rounds 3 -warehouses 9 -scale 1
 	bin/bench -resize
-	bin/bench -mixed -scale 1 -time 30s
 	for set in 1000000x128 200000x768; do bin/bench -vector $$set -postgres "$(POSTGRES)" && bin/bench -vector $$set -topology production || exit 1; done
-	bin/bench -changing
-	bin/bench -changing -orders 30000000 -scenarios update-1,delete-10
-	bin/bench -changing -topology production -orders 1000000 -scenarios update-1,delete-10,writer -duration 30s
 	bin/bench -ch -warehouses 10 -time 60s
 	bin/bench -ch -warehouses 10 -time 60s -topology production
 
@@ -361,6 +366,7 @@ mysql: build ## the tests of import and replication that need a MySQL server, on
 		./cmd/scree/internal/mysqlimport ./tests/copies ./tests/process
 
 drivers: build ## test suites of MySQL's drivers and ORMs: make drivers DRIVERS=directory, see tests/drivers/run.sh
+	tests/drivers/first-login.sh $(DRIVERS)
 	tests/drivers/run.sh $(DRIVERS)
 
 applications: build ## installs WordPress, MediaWiki, ... here and on MariaDB, and compares: make applications APPLICATIONS=directory

@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/zeebo/xxh3"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor/analyze"
 	"github.com/scree-db/scree/storage/columnar/replicas"
@@ -41,7 +42,7 @@ func (e *Endpoint) analyze(ctx context.Context, req *coprocessor.Request) (*copr
 func (e *Endpoint) prepareAnalysis(ctx context.Context, req *coprocessor.Request, in *tipb.AnalyzeReq) (err error) {
 	spaces, ok := replicas.SpacesOf(req.Ranges)
 	columns, named := replicas.ColumnKeys(analyzedRows(in, req.Ranges).Executors[0])
-	if e.replicas == nil || !ok || !named || req.GetContext().GetStaleRead() {
+	if e.replicas == nil || !ok || !named || req.GetContext().GetStaleRead() || dag.AsksOnlySizes(in.ColReq) {
 		return nil
 	}
 	v, err := e.open(ctx, req, in.GetStartTsFallback())

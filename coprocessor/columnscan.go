@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/zonemap"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/mvcc"
@@ -33,7 +34,7 @@ type columnScan struct {
 	scan                   *tipb.Executor
 	spaces                 []replicas.KeySpace // of each range
 	keys                   []columnar.ColumnKey
-	zones                  *zoneFilter
+	zones                  *zonemap.Filter
 	served                 bool // segments serve a part of the ranges
 	prioritized            bool
 	planned                bool
@@ -94,7 +95,7 @@ func (r *dagRun) newColumnScan(e *tipb.Executor, reader *rangeReader) (executor.
 	s.minMaxOnly = r.needsOnlyMinMax(e)
 	above := parentOf(r.root, e)
 	if above != nil && above.Tp == tipb.ExecType_TypeSelection && r.env.Expr.Enabled(optimization.ZoneMaps) {
-		s.zones = newZoneFilter(above.Selection.GetConditions(), rows.Fields(), r.env.Expr)
+		s.zones = zonemap.New(above.Selection.GetConditions(), rows.Fields(), r.env.Expr)
 	}
 	r.columns = append(r.columns, s)
 	return s.withVectorSearch(), nil
@@ -243,7 +244,7 @@ func (s *columnScan) addSpan(span columnar.Span) error {
 	if len(span.Blocks) == 0 {
 		return nil
 	}
-	kept, err := s.zones.keep(span.Blocks)
+	kept, err := zonemap.Keep(s.zones, span.Blocks)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/zonemap"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -41,12 +42,11 @@ func TestTimestampColumnConvertsLikeSingleValues(t *testing.T) {
 			require.Equal(t, want, got.(*array.Uint64).Uint64Values())
 
 			zone := columnar.Zone{Bounded: true, Min: columnar.Bound{Uint64: uint64(least)}, Max: columnar.Bound{Uint64: uint64(most)}}
-			low, high := column.NewBuilder(ft, 0), column.NewBuilder(ft, 0)
-			(&zoneInput{side: zoneMin, loc: loc}).append(&zone, low)
-			(&zoneInput{side: zoneMax, loc: loc}).append(&zone, high)
+			bounds := column.NewBuilder(ft, 0)
+			zonemap.AppendBounds(bounds, &zone, loc)
 			for _, v := range want {
-				require.LessOrEqual(t, low.U64[0], v)
-				require.GreaterOrEqual(t, high.U64[0], v)
+				require.LessOrEqual(t, bounds.U64[0], v)
+				require.GreaterOrEqual(t, bounds.U64[1], v)
 			}
 		})
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/scheduler"
+	"github.com/scree-db/scree/executor/zonemap"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/columnar/replicas"
 )
@@ -132,7 +133,7 @@ func (s *columnScan) runFilters(
 	ctx context.Context, p *preselection, blocks []*columnar.Block,
 ) (passed map[*columnar.Block][]int32, err error) {
 	left := min(rowsOf(blocks)/expr.Threshold(s.x, lookupBuildRows, 2), lookupsMax)
-	if blocks, err = s.zones.keep(blocks); err != nil {
+	if blocks, err = zonemap.Keep(s.zones, blocks); err != nil {
 		return nil, err
 	}
 	x := *s.x

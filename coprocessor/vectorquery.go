@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/zonemap"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/columnar/vectorindex"
@@ -66,7 +67,7 @@ func (s *columnScan) vectorQuery() (q vectorindex.Query, col int, ok bool) {
 		Effort:     int(min(s.scan.TblScan.UsedColumnarIndexes[0].GetAnnQueryInfo().GetHnswEfSearch(), effortMax)),
 	}
 	q.ExhaustiveRows = expr.Threshold(s.x, q.Effort*min(exhaustiveRows, exhaustiveVectorBytes/max(len(q.Vector), 1)), 0)
-	for _, condition := range conjuncts(parentOf(s.run.root, s.scan).GetSelection().GetConditions(), zoneDepthMax) {
+	for _, condition := range zonemap.Conjuncts(parentOf(s.run.root, s.scan).GetSelection().GetConditions()) {
 		s.narrowQuery(&q, condition, distance, col)
 	}
 	return q, col, true

@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/zonemap"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -55,8 +56,7 @@ func (b *blockBatch) openMinMax(block *columnar.Block) (out executor.Batch, ok b
 			return out, false
 		}
 		bounds := column.NewBuilder(ft, 2)
-		(&zoneInput{side: zoneMin}).append(&zone, bounds)
-		(&zoneInput{side: zoneMax}).append(&zone, bounds)
+		zonemap.AppendBounds(bounds, &zone, nil)
 		b.cols[col] = bounds.Detach()
 	}
 	b.usage.Record(optimization.ZoneMapMinMax)

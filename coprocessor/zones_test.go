@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/zonemap"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/mvcc"
@@ -97,7 +98,7 @@ func zoneColumn(at int) *tipb.Expr {
 }
 
 func zoneCall(sig tipb.ScalarFuncSig, args ...*tipb.Expr) *tipb.Expr {
-	return &tipb.Expr{Tp: tipb.ExprType_ScalarFunc, Sig: sig, FieldType: nullsType, Children: args}
+	return &tipb.Expr{Tp: tipb.ExprType_ScalarFunc, Sig: sig, FieldType: truthType, Children: args}
 }
 
 var isNull = [...]tipb.ScalarFuncSig{tipb.ScalarFuncSig_IntIsNull, tipb.ScalarFuncSig_RealIsNull, tipb.ScalarFuncSig_DecimalIsNull,
@@ -247,7 +248,7 @@ func TestZonesKeepEveryRow(t *testing.T) {
 			ctx := &expr.Context{}
 			filter, err := expr.NewFilter(conditions, table.fields, ctx)
 			require.NoError(t, err)
-			kept, err := newZoneFilter(conditions, table.fields, ctx).keep(table.blocks)
+			kept, err := zonemap.Keep(zonemap.New(conditions, table.fields, ctx), table.blocks)
 			require.NoError(t, err)
 			at := 0
 			for i, cols := range blocks {
@@ -287,7 +288,7 @@ func TestZonesOfIntegers(t *testing.T) {
 	}
 	table := newZoneTable(t, storagetest.New(t), blocks)
 	num := func(v int64) *tipb.Expr {
-		return &tipb.Expr{Tp: tipb.ExprType_Int64, Val: memcmp.AppendInt64(nil, v), FieldType: nullsType}
+		return &tipb.Expr{Tp: tipb.ExprType_Int64, Val: memcmp.AppendInt64(nil, v), FieldType: truthType}
 	}
 	a := zoneColumn(0)
 	mayFail := zoneCall(tipb.ScalarFuncSig_PlusInt, a, num(1))
@@ -312,7 +313,7 @@ func TestZonesOfIntegers(t *testing.T) {
 		{"a IS NULL, a + 1", []*tipb.Expr{zoneCall(tipb.ScalarFuncSig_IntIsNull, a), mayFail}, []int{2}},
 		{"no such column", []*tipb.Expr{zoneCall(tipb.ScalarFuncSig_LTInt, &tipb.Expr{Tp: tipb.ExprType_ColumnRef, Val: memcmp.AppendInt64(nil, 99)}, num(0))}, []int{0, 1, 2}},
 	} {
-		kept, err := newZoneFilter(c.conditions, table.fields, &expr.Context{}).keep(table.blocks)
+		kept, err := zonemap.Keep(zonemap.New(c.conditions, table.fields, &expr.Context{}), table.blocks)
 		require.NoError(t, err, c.name)
 		var got []int
 		for i, b := range table.blocks {
@@ -325,3 +326,5 @@ func TestZonesOfIntegers(t *testing.T) {
 		require.Equal(t, c.kept, got, c.name)
 	}
 }
+
+var truthType = &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}

@@ -237,8 +237,16 @@ func (p *parallelAggregation) inputStage(w *Worker, in Operator) (Operator, erro
 		return nil, err
 	}
 	s, err := p.newSink(w, eval, plan)
+	if eval.scan != nil {
+		in = unloadedRows{eval.scan}
+	}
 	return sinkStage{in, s.add}, err
 }
+
+// unloadedRows returns the batches of a scan without their columns, for an evaluator that loads them itself, encoded if it can.
+type unloadedRows struct{ Scan }
+
+func (s unloadedRows) Next(ctx context.Context) (Batch, error) { return s.NextRows(ctx) }
 
 // sinkStage passes the batches of its input to a function.
 type sinkStage struct {

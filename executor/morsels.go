@@ -30,13 +30,17 @@ type Morsels struct {
 	kept bool
 	// dense has the workers copy the selected rows of each result.
 	dense bool
+	// scans says that the operators of the morsels are Scans, whose batches need not be lasting.
+	scans bool
+	// explain, if not nil, is called by the statement's goroutine with the error of a morsel, and returns the one to report.
+	explain func(context.Context, error) error
 	// ended are called by the statement's goroutine once no worker runs, also after an error.
 	ended []func()
 }
 
 // morsel is a part of a source's rows.
 type morsel struct {
-	// open runs on a worker. The operator must not block, and its batches must be lasting.
+	// open runs on a worker. The operator must not block, and its batches must be lasting unless Morsels.scans is set.
 	open func(w *Worker) (Operator, error)
 	// bytes is the memory that the morsel holds until it is done, unless its source accounts for that.
 	bytes int64

@@ -137,7 +137,11 @@ func (o *observed) Next(ctx context.Context) (b Batch, err error) {
 func (o *observed) inWorker(w *Worker, in Operator) (Operator, error) {
 	s := &workerSummary{of: o.sum}
 	w.summaries = append(w.summaries, s)
-	return &observed{decorator: decorator{in}, meter: &w.meter, sum: &s.Summary}, nil
+	own := observed{decorator: decorator{in}, meter: &w.meter, sum: &s.Summary}
+	if scan, ok := in.(Scan); ok {
+		return &observedScan{observed: own, scan: scan}, nil
+	}
+	return &own, nil
 }
 
 func (o *observed) measure(f func()) { o.meter.measure(o.sum, f) }
@@ -159,7 +163,9 @@ type observedScan struct {
 
 func (o *observedScan) NextRows(ctx context.Context) (b Batch, err error) {
 	o.measure(func() { b, err = o.scan.NextRows(ctx) })
-	o.count(b)
+	if !errors.Is(err, errMorselEnd) {
+		o.count(b)
+	}
 	return b, err
 }
 

@@ -114,7 +114,9 @@ func (t *workerTeam) next(ctx context.Context) (Batch, error) {
 			}
 			continue
 		}
-		if b, err := t.poll(); err != nil || b.Len() > 0 {
+		if b, err := t.poll(); err != nil && t.morsels.explain != nil {
+			return b, t.morsels.explain(ctx, err)
+		} else if err != nil || b.Len() > 0 {
 			return b, err
 		}
 		t.meter.exclude(func() { t.stepOrWait(ctx) })
@@ -364,6 +366,9 @@ func (w *Worker) build() (err error) {
 	w.team.building.Lock()
 	defer w.team.building.Unlock()
 	var op Operator = &w.source
+	if w.team.morsels.scans {
+		op = checkLifetimes(morselScan{&w.source})
+	}
 	for _, stage := range w.team.morsels.stages {
 		if op, err = stage(w, op); err != nil {
 			return err

@@ -2,6 +2,8 @@ package raftstore
 
 import (
 	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/scree-db/scree/raftstore/raftlog"
 )
 
 // A leader's heartbeat never has a commit index beyond what the follower has acknowledged. One that does proves that the follower
@@ -18,6 +20,23 @@ type debt struct {
 	leader, term uint64 // the latest leader that has shown a loss
 }
 
+// raise records a heartbeat that shows a loss, and reports whether more is lost than was known.
+func (d *debt) raise(m *raftpb.Message) (more bool) {
+	if m.Term > d.term {
+		d.leader, d.term = m.From, m.Term
+	}
+	more, d.index = m.Commit > d.index, max(m.Commit, d.index)
+	return more
+}
+
+func (d *debt) forgive() { *d = debt{} }
+
+// outstanding reports whether the log still lacks entries that the peer is known to have acknowledged.
+func (d *debt) outstanding(log *raftlog.Storage) bool {
+	last, _ := log.LastIndex()
+	return last < d.index
+}
+
 func asksForVote(m *raftpb.Message) bool {
 	return m.Type == raftpb.MsgVote || m.Type == raftpb.MsgPreVote
 }
@@ -26,17 +45,13 @@ func asksForVote(m *raftpb.Message) bool {
 func (p *peer) screenForAmnesia(m *raftpb.Message) (drop bool) {
 	switch m.Type {
 	case raftpb.MsgVote, raftpb.MsgPreVote:
-		return p.hasAmnesia() && m.LogTerm <= p.owed.term && (m.From != p.owed.leader || m.Index < p.owed.index)
+		return p.owed.outstanding(p.log) && m.LogTerm <= p.owed.term && (m.From != p.owed.leader || m.Index < p.owed.index)
 	case raftpb.MsgHeartbeat:
 		last, _ := p.log.LastIndex()
 		if m.Commit <= last {
 			return false
 		}
-		if m.Term > p.owed.term {
-			p.owed.leader, p.owed.term = m.From, m.Term
-		}
-		if m.Commit > p.owed.index {
-			p.owed.index = m.Commit
+		if p.owed.raise(m) {
 			p.store.log.Error("replica has lost acknowledged entries; the directory is an older copy. Fetching them again",
 				"region", p.regionID, "last", last, "acknowledged", m.Commit)
 		}
@@ -49,10 +64,4 @@ func (p *peer) screenForAmnesia(m *raftpb.Message) (drop bool) {
 		return true
 	}
 	return false
-}
-
-// hasAmnesia reports whether the log still lacks entries that the peer is known to have acknowledged.
-func (p *peer) hasAmnesia() bool {
-	last, _ := p.log.LastIndex()
-	return last < p.owed.index
 }

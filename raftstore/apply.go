@@ -30,6 +30,9 @@ func (l *applyLoop) applyEntries(a *applier, t *applyTask) error {
 			}
 			l.mark(a)
 		}
+		if e.Term != a.at.term {
+			l.succeedInTerm(a, e.Term)
+		}
 		h, outcome, regions, err := l.applyEntry(a, e, t.aborted)
 		rest := *t
 		rest.entries, rest.proposals = t.entries[i:], claimed
@@ -111,6 +114,8 @@ func (l *applyLoop) applyEntry(
 		return h, nil, nil, l.applyPart(a, h, body)
 	case h.version != epoch.Version, h.kind.isAdmin() && h.confVer != epoch.ConfVer:
 		return h, l.rejected(a, h.version), nil, nil
+	case h.kind == kindHandover:
+		return h, nil, nil, a.p.lineage.apply(leadershipID{e.Term, h.version}, body)
 	}
 	if refusal := a.refuses(h.kind); refusal != nil {
 		return h, refusal, nil, nil
@@ -245,7 +250,7 @@ func (l *applyLoop) deleteRange(a *applier, m storage.Modify) {
 		end = a.current.EndKey
 	}
 	l.batch.DeleteRange(m.CF, m.Key, end)
-	a.p.shrunk.Store(shrinkLooks)
+	a.p.size.onDeleteRange()
 	m.EndKey = end
 	l.noteErased(m)
 }
@@ -380,11 +385,10 @@ func (p *peer) onApplied(ev *appliedEvent) {
 	}
 	p.appliedIndex, p.appliedTerm = ev.at.index, ev.at.term
 	if ev.split {
-		p.splitIndex = ev.at.index
+		p.snapshots.onSplit(ev.at.index)
 	}
 	for i := range ev.changes {
 		p.onChange(&ev.changes[i])
-		p.changing = 0
 	}
 	for _, m := range ev.responses {
 		p.step(m)
@@ -394,27 +398,30 @@ func (p *peer) onApplied(ev *appliedEvent) {
 		return
 	}
 	if ev.snapshot {
-		p.applying = nil // not before: who destroys the peer has to know that it has data
+		p.snapshots.onInstalled() // not before: destroy has to know that the peer has data
 		p.log.Conf = confState(p.region.Load())
 	}
 	if ev.reshaped {
 		p.setSole()
 		p.loop.setTicking(p)
 		if p.sole && p.isLeader { // whoever was asked may have left without an answer, and no more ticks come
-			p.askAgain()
+			p.retryReads()
 		}
 		if p.isLeader {
-			p.publishRole(p.lease())
+			p.publishRole()
 			p.heartbeat()
-			p.written.Store(p.store.cfg.MaxBytes) // have the size looked at
+			p.size.invalidate(&p.store.cfg)
 		}
 	}
 	if r := p.role.Load(); p.isLeader && !r.ready && p.appliedTerm == p.term {
-		p.publishRole(p.lease())
+		p.publishRole()
 	}
 	p.log.TrimCache(p.appliedIndex, p.cacheBytes())
-	p.askPostponed()
-	p.finishReads()
+	if p.reads.postponed && (len(p.reads.requested) == 0 || !p.lacksReadIndex()) {
+		p.reads.setPostponed(false)
+		p.retryReads()
+	}
+	p.reads.release(p.appliedIndex)
 }
 
 // cacheBytes is how much of the applied log is kept in memory for followers that are a little behind.
@@ -423,25 +430,4 @@ func (p *peer) cacheBytes() int {
 		return 0
 	}
 	return 128 << 10
-}
-
-// onChange activates an accepted membership change in raft.
-func (p *peer) onChange(o *changeOutcome) {
-	if !o.accepted || o.confVer <= p.beganAt {
-		return
-	}
-	p.rn.ApplyConfChange(o.change)
-	p.dropLostPeers()
-	if !p.isLeader {
-		return
-	}
-	p.publishRole(p.loop.now) // leases given by another quorum end
-	for _, m := range o.left {
-		delete(p.lastHeard, m.Id)
-		delete(p.promoting, m.Id)
-		p.tellRemoved(m)
-	}
-	if o.member.change == addVoter || o.member.change == addLearner {
-		p.lastHeard[o.member.peerID] = p.loop.now
-	}
 }

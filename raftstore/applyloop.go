@@ -1,7 +1,6 @@
 package raftstore
 
 import (
-	"fmt"
 	"runtime/pprof"
 	"slices"
 	"strconv"
@@ -24,13 +23,14 @@ type applyLoop struct {
 	box   *mailbox[applyTask]
 	busy  atomic.Int64 // nanoseconds in turns; see ApplyMonitor
 
-	batch   *engine.Batch
-	dirty   []*peer          // regions in the batch
-	settled []settled        // proposals in the batch
-	splits  []Split          // in the batch
-	created []*createdPeer   // by them
-	merges  []merged         // in the batch
-	erased  []storage.Modify // deletions in CFWrite in the batch
+	batch       *engine.Batch
+	dirty       []*peer              // regions in the batch
+	settled     []settled            // proposals in the batch
+	splits      []Split              // in the batch
+	created     []*createdPeer       // by them
+	merges      []merged             // in the batch
+	successions []storage.Succession // the leaderships that begin on this store with the batch
+	erased      []storage.Modify     // deletions in CFWrite in the batch
 
 	unlocked [][]byte // consecutive deletions in CFLock of the current entry, which are not in the batch yet
 
@@ -58,7 +58,6 @@ type applyTask struct {
 	destroy   *destruction      // clear the data
 	merge     bool              // the source of a merge that the region waits for is ready
 	ingested  uint64            // the tables of the entry with this index are in the data
-	adopt     bool              // a peer was created: nothing to do but order
 }
 
 // settled is a proposal and its outcome, told once its batch is committed.
@@ -110,7 +109,7 @@ type applier struct {
 	backlog  []applyTask
 
 	prepared *raft_serverpb.MergeState // for a merge into another region, nil: it is not
-	barred   uint64                    // see peer.barrier
+	barred   uint64                    // see mergeState.barrier
 	bytes    uint64                    // changed in this batch
 }
 
@@ -197,30 +196,33 @@ func (l *applyLoop) do(t *applyTask) error {
 		finishAll(t.proposals, errRegionNotFound(t.p.regionID))
 		return nil
 	case a.gone:
-		finishAll(t.proposals, fmt.Errorf("%w: the peer was removed", storage.ErrUndetermined))
+		finishAll(t.proposals, errPeerRemoved)
 		return nil
 	case t.snapshot != nil:
 		return l.startSnapshot(a, t.snapshot)
 	case t.destroy != nil:
 		return l.startDestroy(a, t.destroy)
-	case t.adopt:
-		return nil
 	}
 	return l.applyEntries(a, t)
 }
 
-// handToApply passes committed entries to the apply loop. That a change of members or bounds is committed is made durable before it
-// takes effect. A peer that forgot the one might hold elections among the former members, or wait for them. One that forgot the
+// handToApply passes the first n pending entries to the apply loop. That a change of members or bounds is committed is made durable
+// first. A peer that forgot the one might hold elections among the former members, or wait for them. One that forgot the
 // other, a split, might be removed before it learns of it again: of the new region it would leave a log, whose entries are
 // acknowledged, without the data that the log begins with.
-func (p *peer) handToApply(t applyTask) {
-	t.proposals = p.claim(t.entries)
+func (p *peer) handToApply(n int) {
+	if n == 0 {
+		return
+	}
+	t := p.resolver.takeTask(n)
+	p.resolved.Store(max(p.resolver.handed, p.resolver.aborted.to))
+	t.p, t.proposals = p, p.proposals.claim(t.entries)
 	for _, pr := range t.proposals {
 		pr.whole.markResolved()
 	}
 	if slices.ContainsFunc(t.entries, reshapes) {
 		p.log.RequireSync(p.loop.batch)
-		p.reshaped = p.handed
+		p.proposals.onAdminCommitted(p.resolver.handed)
 		p.hold(t)
 		return
 	}
@@ -326,12 +328,11 @@ func (l *applyLoop) publish() {
 	for _, p := range l.dirty {
 		p.dirty = false
 		p.applied.Store(p.at.index)
-		p.written.Add(p.bytes)
+		p.size.onWrite(p.bytes)
 		p.traffic.Add(p.bytes)
 		p.bytes = 0
 		if p.report.merge {
-			p.merge.Store(p.prepared)
-			p.barrier.Store(p.barred)
+			p.merge.publish(p.prepared, p.barred)
 			l.store.merger.wakeTarget(p.regionID)
 		}
 	}
@@ -367,13 +368,16 @@ func (l *applyLoop) publishRegions() {
 	}
 	for _, m := range l.merges {
 		m.target.safe.reset(m.target.at.index)
-		m.target.mergedAt.Store(new(l.store.clock.Now()))
 		l.store.observer.OnMerge(m.from, m.to)
 		list = append(list, shaped{p: m.source, isGone: true})
 	}
 	for _, s := range l.splits {
 		l.store.observer.OnSplit(s)
 	}
+	for _, s := range l.successions {
+		l.store.observer.OnSuccession(s)
+	}
+	l.successions = nil
 	if len(list) > 0 {
 		l.store.regions.publish(list...)
 	}

@@ -11,7 +11,7 @@ import (
 func TestRegionsSpreadOverApplyLoops(t *testing.T) {
 	const regionsPerLoop = 200
 	for _, loops := range []int{2, 3, 4, 16, 64} {
-		s := &Store{router: &router{writeLoops: make([]*writeLoop, 1)}}
+		s := &Store{clock: SystemClock{}, router: &router{writeLoops: make([]*writeLoop, 1)}}
 		for range loops {
 			s.applyLoops = append(s.applyLoops, new(applyLoop))
 		}

@@ -14,7 +14,7 @@ const (
 	patienceElections = 3
 )
 
-// atomicLeader is a leader's state for atomic writes in one term.
+// atomicLeader is a leader's state for atomic writes in one term. The write loop owns it.
 type atomicLeader struct {
 	unappended uint64       // entries that are proposed and not in the log yet
 	lastWrite  *atomicWrite // the last one with a part here
@@ -24,36 +24,46 @@ type atomicLeader struct {
 	ledTicks   int
 }
 
+func (a *atomicLeader) reset()                 { *a = atomicLeader{} }
+func (a *atomicLeader) onProposed()            { a.unappended++ }
+func (a *atomicLeader) onAppended()            { a.unappended = 0 }
+func (a *atomicLeader) onDecided(part uint64)  { a.decided = part }
+func (a *atomicLeader) onAborted(index uint64) { a.lastAbort = index }
+
+func (a *atomicLeader) onLinked(w *atomicWrite, index uint64) { a.lastWrite, a.lastLinked = w, index }
+
+// tick reports whether it is time to record the committed parts in a decision.
+func (a *atomicLeader) tick() bool {
+	a.ledTicks++
+	return a.ledTicks%decisionTicks == 0
+}
+
 // nextIndex returns the index of the next entry that this leader proposes.
-func (p *peer) nextIndex() uint64 { return p.logEnd.Load() + p.unappended + 1 }
+func (p *peer) nextIndex() uint64 { return p.logEnd.Load() + p.parts.unappended + 1 }
 
 // hasPreparedPart reports whether this leader has proposed a part whose outcome is unknown.
-func (p *peer) hasPreparedPart() bool { return p.lastLinked > p.handed }
+func (p *peer) hasPreparedPart() bool { return p.parts.lastLinked > p.resolver.handed }
 
 // tickResolver does what no event triggers.
 func (p *peer) tickResolver() {
-	p.prunePartners()
-	if p.waitsAt != 0 {
-		p.waitTicks++
+	r := &p.resolver
+	r.prunePartners(p.loop)
+	if r.tick() {
 		p.releaseResponses()
 		p.loop.scheduleResolve(p)
 	}
 	if !p.isLeader {
 		return
 	}
-	if p.waitsAt != 0 {
+	if r.waitsAt != 0 {
 		p.abortIfLost()
 	}
-	if p.ledTicks++; p.ledTicks%decisionTicks == 0 {
-		p.recordCommits()
+	if last := r.lastPart; p.parts.tick() && last > max(r.recorded, p.parts.decided) && p.proposeDecision(decision{committed: last}) {
+		p.parts.onDecided(last)
 	}
-	p.tickDelayed()
-}
-
-// recordCommits proposes a decision if this leader has committed parts that its log has not recorded.
-func (p *peer) recordCommits() {
-	if p.isLeader && p.lastPart > max(p.recorded, p.decided) && p.proposeDecision(decision{committed: p.lastPart}) {
-		p.decided = p.lastPart
+	if p.proposals.tickDelayed(patienceElections*p.store.cfg.ElectionTicks) &&
+		slices.ContainsFunc(r.partners, func(other partner) bool { return p.loop.peers[other.region] == nil }) {
+		p.store.merger.passOn(p, nil) // another leader may have a replica of that partner
 	}
 }
 
@@ -71,35 +81,38 @@ func (p *peer) proposeDecision(d decision) bool {
 // This is presumed abort. A region that has committed the write lists this one as a partner until this log has recorded the
 // outcome. The leader knows of such a record, because it has received all entries of earlier terms.
 func (p *peer) abortIfLost() {
-	if _, term := p.received(); term != p.term || p.lastAbort > p.waitsAt || p.waitsAt <= p.known {
+	r := &p.resolver
+	if _, term := r.received(); term != p.term || p.parts.lastAbort > r.waitsAt || r.waitsAt <= r.known {
 		return
 	}
-	stuck := p.waitTicks%(patienceElections*p.store.cfg.ElectionTicks) == 0
-	if !slices.ContainsFunc(p.front.links, func(l link) bool { return p.hasLost(l, stuck && p.forsaken != nil) }) {
+	stuck := r.waitTicks%(patienceElections*p.store.cfg.ElectionTicks) == 0
+	unsafe := stuck && p.members.recovering()
+	if !slices.ContainsFunc(r.front.links, func(l link) bool { return r.hasLost(l, p.loop, unsafe) }) {
 		if stuck { // the other replicas on this store may be missing or far behind
 			p.store.merger.passOn(p, nil)
 		}
 		return
 	}
-	if index := p.nextIndex(); p.proposeDecision(decision{committed: p.lastPart, abortFrom: p.waitsAt}) {
-		p.lastAbort, p.lastAdmin = index, p.seq // refuses the writes that depend on aborted ones
+	if index := p.nextIndex(); p.proposeDecision(decision{committed: r.lastPart, abortFrom: r.waitsAt}) {
+		p.parts.onAborted(index)
+		p.proposals.cutDependencies()
 	}
 }
 
 // hasLost reports whether a linked region has passed the position of its part without committing it. In an unsafe recovery, a
 // region that has no replica here counts as lost.
-func (p *peer) hasLost(l link, unsafe bool) bool {
-	switch q := p.loop.peers[l.region]; {
+func (r *resolver) hasLost(l link, loop *writeLoop, unsafe bool) bool {
+	switch q := loop.peers[l.region]; {
 	case q == nil:
-		return unsafe || p.loop.hasRemoved(l.region)
-	case q.committedAt(p.regionID) >= p.waitsAt:
+		return unsafe || loop.hasRemoved(l.region)
+	case q.resolver.committedAt(r.region) >= r.waitsAt:
 		return false
-	case q.waitsAt == 0:
-		return q.handed >= l.index || q.handedTerm > l.term
-	case q.waitsAt == l.index:
-		return q.pending[0].Term != l.term
+	case q.resolver.waitsAt == 0:
+		return q.resolver.handed >= l.index || q.resolver.handedTerm > l.term
+	case q.resolver.waitsAt == l.index:
+		return q.resolver.pending[0].Term != l.term
 	default:
-		return q.waitsAt > l.index || q.pending[0].Term > l.term
+		return q.resolver.waitsAt > l.index || q.resolver.pending[0].Term > l.term
 	}
 }
 
@@ -121,40 +134,22 @@ func (l *writeLoop) hasRemoved(region uint64) bool {
 }
 
 // prunePartners forgets the partners whose logs have recorded their outcomes. The command that removes a replica records all.
-func (p *peer) prunePartners() {
-	before := len(p.partners)
-	p.partners = slices.DeleteFunc(p.partners, func(other partner) bool {
-		q := p.loop.peers[other.region]
+func (r *resolver) prunePartners(loop *writeLoop) {
+	before := len(r.partners)
+	r.partners = slices.DeleteFunc(r.partners, func(other partner) bool {
+		q := loop.peers[other.region]
 		if q == nil {
-			return p.loop.hasRemoved(other.region)
+			return loop.hasRemoved(other.region)
 		}
-		return other.index <= q.recorded || other.index <= q.handed && q.lastPart <= q.recorded
+		return other.index <= q.resolver.recorded || other.index <= q.resolver.handed && q.resolver.lastPart <= q.resolver.recorded
 	})
-	p.stale = p.stale || len(p.partners) < before
+	r.stale = r.stale || len(r.partners) < before
 }
 
-// delayedProposal is an admin command that waits for peer.mayReshape.
-type delayedProposal struct {
-	*proposal
-	ticks int
-}
-
-// delay makes an admin command wait. No new atomic write is accepted meanwhile, but other writes pass it.
-func (p *peer) delay(pr *proposal) {
-	if pr.change != nil && slices.ContainsFunc(p.delayed, func(d delayedProposal) bool { return d.change != nil }) {
-		pr.finish(p.errChangeUnderWay())
-		return
-	}
-	p.acceptsParts.Store(false)
-	p.delayed = append(p.delayed, delayedProposal{proposal: pr})
-}
-
-// proposeDelayed proposes the admin commands that need not wait any longer, in order.
+// proposeDelayed proposes the admin commands that need not wait any longer, in order. No atomic write is accepted while one waits.
 func (p *peer) proposeDelayed() {
-	for len(p.delayed) > 0 && (!p.isLeader || p.mayReshape(p.delayed[0].kind)) {
-		pr := p.delayed[0].proposal
-		p.delayed = slices.Delete(p.delayed, 0, 1)
-		p.proposeEntry([]*proposal{pr})
+	for len(p.proposals.delayed) > 0 && (!p.isLeader || p.mayReshape(p.proposals.delayed[0].kind)) {
+		p.proposeEntry([]*proposal{p.proposals.undelay()})
 	}
 }
 
@@ -165,40 +160,19 @@ func (p *peer) mayReshape(kind commandKind) bool {
 	if p.sole {
 		return true
 	}
-	if p.handedTerm != p.term || p.hasPreparedPart() || p.submittedParts.Load() > 0 {
+	if p.resolver.handedTerm != p.term || p.hasPreparedPart() || p.submittedParts.Load() > 0 {
 		return false
 	}
-	if !kind.mayRemoveReplicas() || p.forsaken != nil {
+	if !kind.mayRemoveReplicas() || p.members.recovering() {
 		return true
 	}
-	p.prunePartners()
-	return len(p.partners) == 0
-}
-
-// tickDelayed fails the admin commands that have waited too long. If a partner has no replica here, another leader may do better.
-func (p *peer) tickDelayed() {
-	if len(p.delayed) == 0 {
-		return
-	}
-	if p.delayed[0].ticks++; p.delayed[0].ticks <= patienceElections*p.store.cfg.ElectionTicks {
-		return
-	}
-	p.failDelayed(errServerIsBusy("atomic writes of the region are unresolved"))
-	if slices.ContainsFunc(p.partners, func(other partner) bool { return p.loop.peers[other.region] == nil }) {
-		p.store.merger.passOn(p, nil)
-	}
-}
-
-func (p *peer) failDelayed(err error) {
-	for _, d := range p.delayed {
-		d.finish(err)
-	}
-	p.delayed = nil
+	p.resolver.prunePartners(p.loop)
+	return len(p.resolver.partners) == 0
 }
 
 // publishAcceptance updates peer.acceptsParts.
 func (p *peer) publishAcceptance() {
-	accepts := p.isLeader && len(p.delayed) == 0 && p.preparing == nil && !p.offered && len(p.partners) < partnersMax &&
+	accepts := p.isLeader && len(p.proposals.delayed) == 0 && p.transfer.idle() && len(p.resolver.partners) < partnersMax &&
 		p.adminCommandsApplied()
 	if p.acceptsParts.Load() != accepts {
 		p.acceptsParts.Store(accepts)

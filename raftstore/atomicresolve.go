@@ -30,6 +30,7 @@ import (
 
 // resolver holds the committed entries of a peer that wait for the outcome of a part. The write loop owns it.
 type resolver struct {
+	region uint64
 	atomicState
 	stateText string // atomicState, encoded
 	stale     bool   // stateText is outdated
@@ -47,14 +48,15 @@ type resolver struct {
 	scheduled bool // the peer is in writeLoop.resolvable
 }
 
-// resetResolver sets the state for data that is at an applied index.
-func (p *peer) resetResolver(at applied) error {
+// reset sets the state for data that is at an applied index.
+func (r *resolver) reset(region uint64, at applied) error {
 	state, err := decodeAtomicState(at.atomic)
 	if err != nil {
-		return fmt.Errorf("region %d: %w", p.regionID, err)
+		return fmt.Errorf("region %d: %w", region, err)
 	}
-	p.releaseResponses()
-	p.resolver = resolver{atomicState: state, stateText: at.atomic, handed: at.index, handedTerm: at.term, scheduled: p.scheduled}
+	*r = resolver{
+		region: region, atomicState: state, stateText: at.atomic, handed: at.index, handedTerm: at.term, scheduled: r.scheduled,
+	}
 	return nil
 }
 
@@ -67,15 +69,14 @@ func (r *resolver) received() (index, term uint64) {
 }
 
 // onCommitted takes committed entries from raft. They reach the apply loop at the end of the round, or later.
-func (p *peer) onCommitted(m *raftpb.Message) error {
+func (r *resolver) onCommitted(m *raftpb.Message) error {
 	for i := range m.Entries {
-		if err := p.noteDecision(&m.Entries[i]); err != nil {
-			return fmt.Errorf("region %d, entry %d: %w", p.regionID, m.Entries[i].Index, err)
+		if err := r.noteDecision(&m.Entries[i]); err != nil {
+			return fmt.Errorf("region %d, entry %d: %w", r.region, m.Entries[i].Index, err)
 		}
 	}
-	p.pending, p.responses = extend(p.pending, m.Entries), extend(p.responses, m.Responses)
-	p.promoteHints()
-	p.loop.scheduleResolve(p)
+	r.pending, r.responses = extend(r.pending, m.Entries), extend(r.responses, m.Responses)
+	r.promoteHints()
 	return nil
 }
 
@@ -88,7 +89,7 @@ func extend[T any](list, more []T) []T {
 }
 
 // noteDecision reads the outcomes that a committed entry records. An admin command records all before it; see peer.mayReshape.
-func (p *peer) noteDecision(e *raftpb.Entry) error {
+func (r *resolver) noteDecision(e *raftpb.Entry) error {
 	through := e.Index
 	if kindOf(e) == kindDecision {
 		d, err := decodeDecision(e.Data[headerBytes:])
@@ -98,12 +99,12 @@ func (p *peer) noteDecision(e *raftpb.Entry) error {
 		if d.abortFrom == 0 {
 			through = d.committed
 		} else {
-			p.aborts = append(p.aborts, indexRange{d.abortFrom, e.Index})
+			r.aborts = append(r.aborts, indexRange{d.abortFrom, e.Index})
 		}
 	} else if !reshapes(*e) {
 		return nil
 	}
-	p.known, p.recorded, p.stale = max(p.known, through), max(p.recorded, through), true
+	r.known, r.recorded, r.stale = max(r.known, through), max(r.recorded, through), true
 	return nil
 }
 
@@ -129,10 +130,18 @@ func (r *resolver) promoteHints() {
 	}
 }
 
+// schedule returns false if there is nothing to resolve, or the peer is scheduled already.
+func (r *resolver) schedule() bool {
+	due := !r.scheduled && len(r.pending) > 0
+	r.scheduled = r.scheduled || due
+	return due
+}
+
+func (r *resolver) unschedule() { r.scheduled = false }
+
 // scheduleResolve has a peer's pending entries examined at the end of the round.
 func (l *writeLoop) scheduleResolve(p *peer) {
-	if !p.scheduled && len(p.pending) > 0 {
-		p.scheduled = true
+	if p.resolver.schedule() {
 		l.resolvable = append(l.resolvable, p)
 	}
 }
@@ -141,7 +150,7 @@ func (l *writeLoop) scheduleResolve(p *peer) {
 func (l *writeLoop) resolveAll() error {
 	for i := 0; i < len(l.resolvable); i++ { // the list grows meanwhile
 		p := l.resolvable[i]
-		if p.scheduled = false; p.stopped {
+		if p.resolver.unschedule(); p.stopped {
 			continue
 		}
 		if err := p.resolve(); err != nil {
@@ -155,106 +164,121 @@ func (l *writeLoop) resolveAll() error {
 
 // resolve passes on the pending entries up to the first part whose outcome is unknown.
 func (p *peer) resolve() error {
-	n := 0
-	for ; n < len(p.pending); n++ {
-		e := &p.pending[n]
-		if len(p.aborts) > 0 && p.aborts[0].from <= e.Index { // a task has at most one aborted range
-			p.handOver(n)
-			n, p.aborted, p.aborts, p.stale = 0, p.aborts[0], p.aborts[1:], true
+	r := &p.resolver
+	for n := 0; n < len(r.pending); n++ {
+		if len(r.aborts) > 0 && r.aborts[0].from <= r.pending[n].Index { // a task has at most one aborted range
+			p.handToApply(n)
+			n = 0
+			r.enterAborted()
 		}
-		switch kind := kindOf(e); {
-		case kind == kindPart && !p.aborted.contains(e.Index):
-			if committed, err := p.tryCommit(e); !committed {
-				p.handOver(n)
-				return err
-			}
-		case len(p.partners) > 0 && (e.Type != raftpb.EntryNormal || kind.mayRemoveReplicas()):
-			p.partners, p.stale = nil, true // its leader has waited for them; see peer.mayReshape
+		if ok, err := r.examine(&r.pending[n], p.loop); !ok {
+			p.handToApply(n)
+			return err
 		}
 	}
-	p.waitsAt = 0
-	p.handOver(n)
+	p.handToApply(len(r.pending))
 	return nil
 }
 
+func (r *resolver) enterAborted() { r.aborted, r.aborts, r.stale = r.aborts[0], r.aborts[1:], true }
+
+// examine reports whether an entry may be passed on. It consults the resolvers of the loop's other peers.
+func (r *resolver) examine(e *raftpb.Entry, loop *writeLoop) (bool, error) {
+	switch kind := kindOf(e); {
+	case kind == kindPart && !r.aborted.contains(e.Index):
+		return r.tryCommit(e, loop)
+	case len(r.partners) > 0 && (e.Type != raftpb.EntryNormal || kind.mayRemoveReplicas()):
+		r.partners, r.stale = nil, true // its leader has waited for them; see peer.mayReshape
+	}
+	return true, nil
+}
+
 // tryCommit commits a part if its write is known to be committed. Otherwise the peer waits at it. All earlier parts are resolved.
-func (p *peer) tryCommit(e *raftpb.Entry) (committed bool, err error) {
-	arrives := p.waitsAt != e.Index
+func (r *resolver) tryCommit(e *raftpb.Entry, loop *writeLoop) (committed bool, err error) {
+	arrives := r.waitsAt != e.Index
 	if arrives {
-		if err := p.front.decode(e.Data[headerBytes:]); err != nil {
+		if err := r.front.decode(e.Data[headerBytes:]); err != nil {
 			return false, fmt.Errorf("entry %d: %w", e.Index, err)
 		}
-		p.waitsAt, p.waitTicks = e.Index, 0
+		r.waitsAt, r.waitTicks = e.Index, 0
 	}
-	committed = e.Index <= p.known || p.linksCommit()
-	for _, l := range p.front.links {
+	committed = e.Index <= r.known || r.linksCommit(loop)
+	for _, l := range r.front.links {
 		if committed {
-			p.addPartner(partner{l.region, l.index})
-			p.lastPart, p.stale = max(p.lastPart, e.Index), true
+			r.addPartner(partner{l.region, l.index})
+			r.lastPart, r.stale = max(r.lastPart, e.Index), true
 		}
-		if q := p.loop.peers[l.region]; q != nil && (arrives || committed) {
-			p.loop.scheduleResolve(q)
+		if q := loop.peers[l.region]; q != nil && (arrives || committed) {
+			loop.scheduleResolve(q)
 		}
 	}
 	return committed, nil
 }
 
 // linksCommit reports whether the linked replicas prove that the part at waitsAt is committed.
-func (p *peer) linksCommit() bool {
-	prepared := p.front.coordinator
-	for _, l := range p.front.links {
-		q := p.loop.peers[l.region]
+func (r *resolver) linksCommit(loop *writeLoop) bool {
+	prepared := r.front.coordinator
+	for _, l := range r.front.links {
+		q := loop.peers[l.region]
 		if q == nil {
 			prepared = false
 			continue
 		}
-		index := q.committedAt(p.regionID)
-		if p.learnResolved(index); index == p.waitsAt || p.waitsAt <= p.known {
+		index := q.resolver.committedAt(r.region)
+		if r.learnResolved(index); index == r.waitsAt || r.waitsAt <= r.known {
 			return true
 		}
-		prepared = prepared && q.waitsAt == l.index && q.pending[0].Term == l.term
+		prepared = prepared && q.resolver.waitsAt == l.index && q.resolver.pending[0].Term == l.term
 	}
 	return prepared
 }
 
-// handOver passes the first n pending entries to the apply loop.
-func (p *peer) handOver(n int) {
-	if n == 0 {
-		return
+// takeTask removes the first n pending entries, which are resolved.
+func (r *resolver) takeTask(n int) applyTask {
+	t := applyTask{entries: r.pending[:n:n]}
+	if invariants.Enabled && t.entries[0].Index != r.handed+1 {
+		invariants.Failf("region %d passes on entry %d after %d", r.region, t.entries[0].Index, r.handed)
 	}
-	t := applyTask{p: p, entries: p.pending[:n:n]}
-	if invariants.Enabled && t.entries[0].Index != p.handed+1 {
-		invariants.Failf("region %d passes on entry %d after %d", p.regionID, t.entries[0].Index, p.handed)
+	if r.aborted.to != 0 && r.aborted.to <= r.handed {
+		r.aborted, r.stale = indexRange{}, true
 	}
-	if p.aborted.to != 0 && p.aborted.to <= p.handed {
-		p.aborted, p.stale = indexRange{}, true
+	if r.stale {
+		r.stateText, r.stale = r.atomicState.encode(), false
 	}
-	if p.stale {
-		p.stateText, p.stale = p.atomicState.encode(), false
+	t.aborted, t.atomic = r.aborted, r.stateText
+	if r.pending = r.pending[n:]; len(r.pending) == 0 {
+		t.responses, r.pending, r.waitsAt = r.takeResponses(), nil, 0
 	}
-	t.aborted, t.atomic = p.aborted, p.stateText
-	if p.pending = p.pending[n:]; len(p.pending) == 0 {
-		t.responses, p.responses, p.pending = p.responses, nil, nil
+	r.handed, r.handedTerm = t.entries[n-1].Index, t.entries[n-1].Term
+	return t
+}
+
+func (r *resolver) takeResponses() (responses []raftpb.Message) {
+	responses, r.responses = r.responses, nil
+	return responses
+}
+
+// tick reports whether the peer waits at a part.
+func (r *resolver) tick() (waits bool) {
+	if r.waitsAt != 0 {
+		r.waitTicks++
 	}
-	p.handed, p.handedTerm = t.entries[n-1].Index, t.entries[n-1].Term
-	p.resolved.Store(max(p.handed, p.aborted.to))
-	p.handToApply(t)
+	return r.waitsAt != 0
 }
 
 // releaseResponses lets raft deliver more entries although these still wait, because their decision may be among the later ones.
 // Raft needs the true applied index only for membership changes, which never wait.
 func (p *peer) releaseResponses() {
-	if len(p.responses) > 0 {
-		p.toApply(applyTask{p: p, responses: p.responses})
-		p.responses = nil
+	if responses := p.resolver.takeResponses(); len(responses) > 0 {
+		p.toApply(applyTask{p: p, responses: responses})
 	}
 }
 
 // hasUnapplied reports whether the peer has committed entries that it can apply without further messages.
 func (p *peer) hasUnapplied() bool {
 	commit := p.log.HardState().Commit
-	if last, _ := p.received(); p.waitsAt != 0 && last >= commit {
-		return p.appliedIndex < p.handed
+	if last, _ := p.resolver.received(); p.resolver.waitsAt != 0 && last >= commit {
+		return p.appliedIndex < p.resolver.handed
 	}
 	return p.appliedIndex < commit
 }

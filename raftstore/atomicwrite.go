@@ -46,7 +46,7 @@ type atomicWritePart struct {
 
 // inDoubt reports whether a proposed part may have been truncated or aborted.
 func (part atomicWritePart) inDoubt() bool {
-	return part.p.stopped || !part.p.isLeader || part.p.term != part.at.term || part.p.lastAbort > part.at.index
+	return part.p.stopped || !part.p.isLeader || part.p.term != part.at.term || part.p.parts.lastAbort > part.at.index
 }
 
 var _ storage.WholeStore = (*Store)(nil)
@@ -173,10 +173,11 @@ func (w *atomicWrite) linkParts() {
 	for i := range w.parts {
 		part, p := &w.parts[i], w.parts[i].p
 		if p.hasPreparedPart() {
-			part.predecessor = p.lastWrite
+			part.predecessor = p.parts.lastWrite
 		}
 		part.at = link{p.regionID, p.term, p.nextIndex()}
-		p.lastWrite, p.lastLinked, links = w, part.at.index, append(links, part.at)
+		p.parts.onLinked(w, part.at.index)
+		links = append(links, part.at)
 	}
 	for i, part := range w.parts {
 		h := partHeader{links: links[:1]}
@@ -221,7 +222,7 @@ func (p *peer) appliesForCertain(pr *proposal) error {
 	if !p.adminCommandsApplied() {
 		return storage.ErrApart
 	}
-	if p.merge.Load() != nil {
+	if p.merge.prepared.Load() != nil {
 		return errMergingMode(p.region.Load())
 	}
 	return flashbackRefuses(p.region.Load(), pr.kind)
@@ -229,8 +230,5 @@ func (p *peer) appliesForCertain(pr *proposal) error {
 
 // adminCommandsApplied reports whether every command in the log that changes the region's epoch or state has been applied.
 func (p *peer) adminCommandsApplied() bool {
-	if p.appliedTerm != p.term || p.appliedIndex < p.reshaped {
-		return false
-	}
-	return len(p.proposals) == 0 || p.proposals[0].term == p.term && p.proposals[0].seq > p.lastAdmin
+	return p.appliedTerm == p.term && p.proposals.adminApplied(p.term, p.appliedIndex)
 }

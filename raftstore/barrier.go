@@ -3,10 +3,8 @@ package raftstore
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"go.etcd.io/raft/v3/tracker"
@@ -44,26 +42,14 @@ func (mg *merger) retainLog(ctx context.Context, t *peer, term uint64) error {
 	if t.role.Load().alone {
 		return nil
 	}
-	if t.barrier.Load() == 0 {
+	if t.merge.barrier.Load() == 0 {
 		region := t.region.Load()
 		payload := encodeBarrierWrite(region, storage.OpPut)
 		if err := mg.router.propose(ctx, t, &proposal{payload: payload, kind: kindWrite, version: region.RegionEpoch.Version, wanted: term}); err != nil {
 			return err
 		}
 	}
-	return mg.awaitReplication(ctx, t, t.barrier.Load())
-}
-
-// holdBarrier keeps this store from removing the barrier of a merge's target until release is called. It fails if that is under way, or if
-// the target is itself being merged.
-func (p *peer) holdBarrier() (release func(), ok bool) {
-	p.joining.Add(1)
-	release = func() { p.joining.Add(-1) }
-	if p.merging.Load() {
-		release()
-		return nil, false
-	}
-	return release, true
+	return mg.awaitReplication(ctx, t, t.merge.barrier.Load())
 }
 
 // setBarrier notes an index, or drops the note if that is 0.
@@ -79,15 +65,11 @@ func (l *applyLoop) setBarrier(a *applier, index uint64) {
 // releaseBarriers drops the notes that are of no use any more.
 func (mg *merger) releaseBarriers(peers []*peer) {
 	for _, p := range peers {
-		if p.barrier.Load() == 0 || p.merge.Load() != nil || !p.role.Load().ready || !p.merging.CompareAndSwap(false, true) {
-			continue
-		}
-		if p.joining.Load() > 0 {
-			p.merging.Store(false)
+		if !p.role.Load().ready || !p.merge.beginRelease() {
 			continue
 		}
 		mg.sup.goRun(func() {
-			defer p.merging.Store(false)
+			defer p.merge.endDriving()
 			if err := mg.releaseBarrier(mg.sup.ctx, p); err != nil && mg.sup.ctx.Err() == nil {
 				mg.log.Debug("raft log retained for a merge", "region", p.regionID, "err", err)
 			}
@@ -105,15 +87,6 @@ func (mg *merger) releaseBarrier(ctx context.Context, p *peer) error {
 	return mg.router.propose(ctx, p, &proposal{payload: payload, kind: kindWrite, version: region.RegionEpoch.Version, wanted: term})
 }
 
-// replication is somebody who waits until all peers of a region have its log up to an index.
-type replication struct {
-	index uint64
-	until time.Time
-	done  chan error // of capacity 1
-}
-
-var errNotReplicated = errors.New("some peers lack a part of the log")
-
 // awaitReplication waits until all peers of a region led here have its log up to index; 0 stands for its end. It gives up after
 // a few elections' time.
 func (mg *merger) awaitReplication(ctx context.Context, p *peer, index uint64) error {
@@ -123,42 +96,21 @@ func (mg *merger) awaitReplication(ctx context.Context, p *peer, index uint64) e
 			r.index = p.logEnd.Load()
 		}
 		r.until = l.now.Add(2 * mg.cfg.electionTime())
-		p.replications = append(p.replications, r)
+		p.merge.await(r)
 		p.checkReplications()
 	})
-	if mg.sup.yieldUntilReady(ctx, r.done) {
-		return <-r.done
-	}
-	select {
-	case err := <-r.done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-mg.sup.stopping:
-		return ErrStopped
-	}
+	return mg.sup.awaitResult(ctx, r.done)
 }
 
-// checkReplications answers those whose time has come.
+// checkReplications ends the calls of awaitReplication that are over.
 func (p *peer) checkReplications() {
-	if len(p.replications) == 0 {
-		return
+	switch {
+	case len(p.merge.waiters) == 0:
+	case p.stopped || !p.isLeader:
+		p.merge.settle(0, p.loop.now, errNotLeader(p.regionID, nil))
+	default:
+		p.merge.settle(p.matchedByAll(), p.loop.now, nil)
 	}
-	least, waiting := p.matchedByAll(), p.replications[:0]
-	for _, r := range p.replications {
-		switch {
-		case p.stopped || !p.isLeader:
-			r.done <- errNotLeader(p.regionID, nil)
-		case r.index <= least:
-			r.done <- nil
-		case p.loop.now.After(r.until):
-			r.done <- errNotReplicated
-		default:
-			waiting = append(waiting, r)
-		}
-	}
-	clear(p.replications[len(waiting):])
-	p.replications = waiting
 }
 
 // matchedByAll is the index up to which all peers have the log, but for some.
@@ -176,5 +128,5 @@ func (p *peer) matchedByAll(but ...uint64) uint64 {
 
 // mayLead tells whether a new peer may come to lead the region: no other one lacks a CommitMerge, but for one that leaves.
 func (p *peer) mayLead(id, leaving uint64) bool {
-	return p.barrier.Load() == 0 || p.matchedByAll(id, leaving) >= p.reshaped
+	return p.merge.barrier.Load() == 0 || p.matchedByAll(id, leaving) >= p.proposals.adminIndex
 }

@@ -71,7 +71,7 @@ func (l *writeLoop) buryAll(peers []*peer) {
 	ids := make([]uint64, len(peers))
 	for i, p := range peers {
 		ids[i] = p.regionID
-		if err := s.disk.writeMergeTombstone(l.batch, p.log, p.region.Load(), p.merge.Load(), p.born.Load()); err != nil {
+		if err := s.disk.writeMergeTombstone(l.batch, p.log, p.region.Load(), p.merge.prepared.Load(), p.born.Load()); err != nil {
 			s.sup.fail(err)
 			return
 		}

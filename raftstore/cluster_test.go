@@ -187,6 +187,7 @@ func (c *cluster) start(id uint64) {
 	cfg.StoreID = id
 	m := boot(c.t, c.fs[id], cfg, raftstore.Deps{
 		Transport: c.net.port(id), Placement: c.pd, Guard: c.guards[id], Observer: c.watch, AtomicWrites: func() bool { return true },
+		Handovers: func() bool { return true },
 	})
 	if id == 1 && !c.bootstrapped {
 		c.bootstrapped = true

@@ -62,7 +62,7 @@ import (
 //	uvarint length of table, table   (for each)
 //	changes, as in a write
 //
-// The bodies of parts and decisions are in atomicstate.go.
+// The bodies of parts and decisions are in atomicstate.go, and that of a handover is in handover.go.
 const (
 	commandFormat = 1
 	headerBytes   = 30
@@ -91,12 +91,15 @@ const (
 
 	kindCommitMap commandKind = 14
 
-	kindEnd commandKind = 15 // behind the last
+	kindHandover commandKind = 15
+
+	kindEnd commandKind = 16 // behind the last
 )
 
 // isAdmin reports whether a command changes the region's epoch or state.
 func (k commandKind) isAdmin() bool {
-	return k != kindWrite && k != kindFlashbackWrite && k != kindIngest && k != kindPart && k != kindDecision && k != kindCommitMap
+	return k != kindWrite && k != kindFlashbackWrite && k != kindIngest && k != kindPart && k != kindDecision && k != kindCommitMap &&
+		k != kindHandover
 }
 
 // mayRemoveReplicas reports whether a store can lose its replica of the region after the command.

@@ -122,11 +122,13 @@ type Deps struct {
 	CPUDelay func() time.Duration
 	// AtomicWrites reports whether they all know replicated atomic writes; nil: they do not.
 	AtomicWrites func() bool
-	Clock        Clock        // nil: SystemClock
-	Slowdown     func() int   // by how much timeouts are stretched, see slowdown.go; nil: overload.Factor
-	Tasks        Tasks        // nil: goroutines; see Stepper
-	Rand         *rand.Rand   // spreads periodic work; nil: not spread
-	Logger       *slog.Logger // nil: slog.Default()
+	// Handovers reports whether they all know the entries of a handover; nil: they do not.
+	Handovers func() bool
+	Clock     Clock        // nil: SystemClock
+	Slowdown  func() int   // by how much timeouts are stretched, see slowdown.go; nil: overload.Factor
+	Tasks     Tasks        // nil: goroutines; see Stepper
+	Rand      *rand.Rand   // spreads periodic work; nil: not spread
+	Logger    *slog.Logger // nil: slog.Default()
 }
 
 // Receiver is a store as a transport sees it: *Store.
@@ -196,22 +198,20 @@ type WriteObserver interface {
 
 // Observer hears of leadership, and of what becomes of regions. Calls for different regions may be concurrent.
 type Observer interface {
-	// OnLeader is called soon after a peer of this store became leader of region, and again if it has offered the
-	// leadership to another that did not take it, and after a split: from goroutines that serve nothing else, it may take its
-	// time. Stop waits for calls under way.
+	// OnLeader is called soon after a peer of this store became leader of region, and may be called again: from goroutines that
+	// serve nothing else, it may take its time. Stop waits for calls under way.
 	OnLeader(region *metapb.Region, term uint64)
-	// BeforeTransfer is called before the leader of region offers its leadership to another peer, or proposes a split into
-	// regions that others may lead, which waits for the return: until then reads and writes are served here. Stop waits for
-	// calls under way.
-	BeforeTransfer(region *metapb.Region, term uint64)
-	// Drain precedes BeforeTransfer for a change that can wait: a deferrable transfer, or a merge, for which it is called for both
-	// regions. It may take seconds. If it returns false, the change is not made, and the placement driver will ask again.
-	Drain(region *metapb.Region, term uint64) bool
+	// HandOver is called before the leader of a region transfers its leadership to another peer, or proposes a split or a merge, which
+	// waits for the return: until then reads and writes are served here. resume is called once the change has been made or has
+	// failed, unless the store stops. Both may wait, and Stop waits for calls under way.
+	HandOver(regionID, term uint64) (resume func())
+	// OnSuccession is called when a leadership begins on this store, before anything is read or written in it. It must not wait.
+	OnSuccession(s storage.Succession)
 	// OnSplit is called when a split is applied here, whether this store leads or not, before anything is read or written
 	// under the new descriptors. It must not wait.
 	OnSplit(s Split)
 	// OnMerge is called when a merge is applied here, before anything is read or written under the new descriptor: target, which
-	// is led here, has the keys of source now, which was. OnLeader and BeforeTransfer were called for source before. It must
+	// is led here, has the keys of source now, which was. OnLeader and HandOver were called for source before. It must
 	// not wait.
 	OnMerge(source, target *metapb.Region)
 	// OnErase is called before records of storage.CFWrite are removed here, one by one (storage.OpDelete) or by ranges
@@ -297,8 +297,8 @@ func (noPlacement) AskBatchSplit(context.Context, *metapb.Region, int) ([]*pdpb.
 }
 func (noPlacement) ReportSplit(context.Context, []*metapb.Region) {}
 func (noObserver) OnLeader(*metapb.Region, uint64)                {}
-func (noObserver) Drain(*metapb.Region, uint64) bool              { return true }
-func (noObserver) BeforeTransfer(*metapb.Region, uint64)          {}
+func (noObserver) HandOver(_, _ uint64) func()                    { return func() {} }
+func (noObserver) OnSuccession(storage.Succession)                {}
 func (noObserver) OnSplit(Split)                                  {}
 func (noObserver) OnMerge(_, _ *metapb.Region)                    {}
 func (noObserver) OnErase([]storage.Modify) func()                { return nil }
@@ -333,6 +333,9 @@ func (d Deps) withDefaults() Deps {
 	}
 	if d.IngestsLocks == nil {
 		d.IngestsLocks = func() bool { return false }
+	}
+	if d.Handovers == nil {
+		d.Handovers = func() bool { return false }
 	}
 	if d.AtomicWrites == nil {
 		d.AtomicWrites = func() bool { return false }

@@ -107,7 +107,7 @@ func (c *checker) compare(ctx context.Context, id uint64, replicas Replicas, fre
 	if err != nil {
 		return nil, err
 	}
-	if p.merge.Load() != nil {
+	if p.merge.prepared.Load() != nil {
 		return nil, errMergingMode(region)
 	}
 	index := p.applied.Load()

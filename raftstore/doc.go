@@ -18,8 +18,25 @@
 //	      -> one engine batch: changes and applied index
 //	      -> answer
 //
+// # Goroutines
+//
 // Each region belongs to one write loop and one apply loop, so peers need no mutex, and one sync serves every region that
-// had work. See writeLoop and applyLoop.
+// had work. Goroutines call each other through mailboxes (=>), and see each other's progress in the atomic fields of a peer.
+//
+//	callers       writer, reader, splitter, merger -> router    => write loop  proposals; reads that no lease covers
+//	transport     router.Receive, snapshotter.ReceiveSnapshot   => write loop  raft messages, stored snapshots
+//	placement     router.Operator                               => write loop  operators
+//	keepTime                                                    => write loop  ticks
+//	write loop    writeLoop.turn -> peer -> machines, raft      => transport   raft messages
+//	                                                            => log starter => log syncer => write loop  batches of the log
+//	                                                            => apply loop  committed entries, accepted snapshots
+//	apply loop    applyLoop.turn -> applier -> engine           => callers     outcomes of proposals
+//	                                                            => write loop  applied indexes, changes, new regions
+//	housekeeper   splitter, merger, flusher                     => write loop  log truncation, region heartbeats
+//	workers       size checks, installation of snapshots        => write loop  splits, installed snapshots
+//
+// A peer keeps its state in one state machine for each job, such as proposalQueue, readQueue and leaderTransfer; the type machines
+// lists them. The write loop calls the peer for each event, the peer calls transitions, and passes their results to raft.
 //
 // Store delegates to parts with their own state, such as router, reader, writer, splitter and merger; its fields list them.
 //

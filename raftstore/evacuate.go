@@ -13,15 +13,14 @@ import (
 )
 
 // A store that is unfit to lead gives its leaders to other stores: one that is about to stop, or whose disk hangs or is full.
-// It goes on as a follower. As such it leaves elections to others, unless nobody else wins them.
+// It goes on as a follower. As such it leaves elections to others, unless no other store wins them.
 
 const (
-	// offerPause is how many elections' time a leader waits after an offer that came to nothing: no writes are accepted during
-	// an offer.
-	offerPause = 4
+	// transferPause is how many election timeouts a leader waits after a failed leader transfer, which has blocked writes.
+	transferPause = 4
 	// electionsLeft is how many elections an unfit store leaves to others before it stands for one.
 	electionsLeft = 4
-	// handOverTicks bounds how long an offer waits for Observer.BeforeTransfer where the disk hangs or the store is slow. What
+	// handOverTicks bounds how long a transfer waits for Observer.HandOver where the disk hangs or the store is slow. What
 	// that has written is on its way to the successor by then; it may never be applied here.
 	handOverTicks = 3
 )
@@ -76,14 +75,11 @@ func (p *peer) tickUnfit() {
 		}
 		return
 	}
-	if p.offered || p.preparing != nil && !p.preparing.deferrable {
-		return
-	}
-	if p.offerIn--; p.offerIn > 0 {
+	if !p.transfer.tickPause() {
 		return
 	}
 	if to := p.successor(); to != 0 {
-		p.offerIn = offerPause * p.store.cfg.ElectionTicks
+		p.transfer.pauseFor(transferPause * p.store.cfg.ElectionTicks)
 		p.transferLeader(to)
 	}
 }
@@ -93,14 +89,14 @@ func (p *peer) tickUnfit() {
 func (p *peer) successor() (best uint64) {
 	region, most := p.region.Load(), uint64(0)
 	own, _ := p.matches()
-	slow := p.avoidsSelf() && p.loop.now.After(p.lastResortUntil)
+	slow := p.avoidsSelf() && p.loop.now.After(p.transfer.lastResortUntil)
 	if slow { // its followers are always behind under load
 		own -= min(own, transferLagMax)
 	}
 	p.rn.WithProgress(func(id uint64, _ progressType, pr tracker.Progress) {
 		m := peerByID(region, id)
 		if id == p.id || m == nil || m.Role != metapb.PeerRole_Voter || pr.State != tracker.StateReplicate || pr.Match < own ||
-			p.loop.now.Sub(p.lastHeard[id]) > p.store.cfg.electionTime() || p.avoids(m.StoreId) ||
+			p.loop.now.Sub(p.members.lastHeard[id]) > p.store.cfg.electionTime() || p.avoids(m.StoreId) ||
 			!(slow || p.damaged.Load() || p.store.health.leadsBetter(m.StoreId)) {
 			return
 		}
@@ -119,23 +115,18 @@ func (h *health) leadsBetter(store uint64) bool {
 
 // releaseWaiting answers those that wait for what is to be applied here, but will not be as long as the disk hangs.
 func (p *peer) releaseWaiting() {
-	finishAll(p.proposals, fmt.Errorf("%w: the disk of store %d hangs", storage.ErrUndetermined, p.store.cfg.StoreID))
-	p.proposals = nil
-	p.failConfirmed(errServerIsBusy("the disk hangs"))
+	p.proposals.failInLog(fmt.Errorf("%w: the disk of store %d hangs", storage.ErrUndetermined, p.store.cfg.StoreID))
+	p.reads.failConfirmed(errServerIsBusy("the disk hangs"))
 }
 
 // leavesElection reports whether a message is not to be sent: it would ask for votes that other candidates should get.
 func (p *peer) leavesElection(m *raftpb.Message) bool {
-	if m.Type != raftpb.MsgPreVote || !p.yields() || p.yielded >= electionsLeft*len(p.region.Load().GetPeers()) {
-		return false
-	}
-	p.yielded++
-	return true
+	return m.Type == raftpb.MsgPreVote && p.yields() && p.election.yield(len(p.region.Load().GetPeers()))
 }
 
-// refusesOffer reports whether a message offers leadership to a peer that is unfit for it, or is still installing a snapshot. The
-// leader takes no writes during an offer. An order to hand over to itself ends that at once, and not after an election's time.
-func (l *writeLoop) refusesOffer(msg *raft_serverpb.RaftMessage) bool {
+// refusesTransfer reports whether a message transfers leadership to a peer that is unfit for it, or is still installing a snapshot.
+// The leader takes no writes during a transfer. A transfer to itself ends that at once, and not after an election timeout.
+func (l *writeLoop) refusesTransfer(msg *raft_serverpb.RaftMessage) bool {
 	m := msg.GetMessage()
 	if raftpb.MessageType(m.GetMsgType()) != raftpb.MsgTimeoutNow {
 		return false

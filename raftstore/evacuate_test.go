@@ -29,12 +29,14 @@ func TestEvacuateLeaders(t *testing.T) {
 	c.write(1, put("a", "2"))
 
 	to := c.awaitLeader(1)
-	offered, _ := to.store.Region(1)
+	c.watch.mu.Lock()
+	earlier := len(c.watch.before)
+	c.watch.mu.Unlock()
 	to.store.Operator(&pdpb.RegionHeartbeatResponse{RegionId: 1, TransferLeader: &pdpb.TransferLeader{Peer: &metapb.Peer{Id: r.PeerID}}})
 	c.eventually("the offer comes to nothing", func() bool {
 		c.watch.mu.Lock()
 		defer c.watch.mu.Unlock()
-		return c.watch.leaders[leadership{1, offered.Term}] > 1
+		return c.watch.resumed > earlier
 	})
 	c.write(1, put("a", "3"))
 	require.Equal(t, "3", c.read(1, "a"))

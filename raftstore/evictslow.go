@@ -75,7 +75,7 @@ func (l *writeLoop) reviewEvictions() {
 		if p := l.peers[id]; p.avoidsLeader() {
 			l.touch(p)
 		} else {
-			p.evictingSince = time.Time{}
+			p.election.endEviction()
 		}
 	}
 }
@@ -102,14 +102,6 @@ func (p *peer) avoids(store uint64) bool {
 func (p *peer) avoidsSelf() bool   { return p.avoids(p.store.cfg.StoreID) }
 func (p *peer) avoidsLeader() bool { return p.avoids(p.findPeer(p.leaderID).GetStoreId()) }
 
-// postponeOfferIfLastResort is called for a new leader. If it is slow and has first left the elections to others, they cannot lead,
-// and an offer would only interrupt the writes again.
-func (p *peer) postponeOfferIfLastResort() {
-	if ticks := p.store.cfg.ElectionTicks; p.avoidsSelf() && p.lost >= electionsLeft*ticks {
-		p.lastResortUntil = p.loop.now.Add(evictionRetry * p.store.cfg.electionTime())
-	}
-}
-
 // screenForSlowStore reports whether a message must not reach raft because it would keep or make a slow store the leader.
 func (p *peer) screenForSlowStore(m *raftpb.Message, from uint64) (drop bool) {
 	if m.Term < p.term || !p.avoids(from) {
@@ -117,13 +109,9 @@ func (p *peer) screenForSlowStore(m *raftpb.Message, from uint64) (drop bool) {
 	}
 	switch cfg := &p.store.cfg; m.Type {
 	case raftpb.MsgPreVote:
-		return p.lost < electionsLeft*cfg.ElectionTicks
+		return !p.election.othersHaveFailed(cfg.ElectionTicks)
 	case raftpb.MsgHeartbeat, raftpb.MsgApp:
-		timeout, elapsed := cfg.electionTime()*time.Duration(p.loop.slowdown), p.loop.now.Sub(p.evictingSince)
-		if elapsed >= evictionRetry*timeout {
-			p.evictingSince, elapsed = p.loop.now, 0
-		}
-		return elapsed >= evictionGrace*timeout && elapsed < evictionEnd*timeout
+		return p.election.evicts(p.loop.now, cfg.electionTime()*time.Duration(p.loop.slowdown))
 	}
 	return false
 }

@@ -39,9 +39,9 @@ func (p *peer) expectSync(pr *proposal) {
 	}
 	report := syncReport{to: pr.synced, follower: to.Id}
 	if pr.kind == kindPart {
-		report.after = p.lastWrite
+		report.after = p.parts.lastWrite
 	}
-	p.syncReports = append(p.syncReports, report)
+	p.followers.expectSync(report)
 }
 
 // hasThreeVoters reports whether a region has exactly three peers, all of them plain voters.
@@ -50,11 +50,23 @@ func hasThreeVoters(r *metapb.Region) bool {
 		!slices.ContainsFunc(r.Peers, func(p *metapb.Peer) bool { return p.Role != metapb.PeerRole_Voter })
 }
 
-// noteAppended records that all proposed entries are in the log, which ends at last.
-func (p *peer) noteAppended(last uint64) {
-	for i := len(p.syncReports) - 1; i >= 0 && p.syncReports[i].index == 0; i-- {
-		p.syncReports[i].index = last
+func (s *followerSet) expectSync(r syncReport) { s.syncReports = append(s.syncReports, r) }
+
+// onAppended records that all proposed entries are in the log, which ends at last.
+func (s *followerSet) onAppended(last uint64) {
+	for i := len(s.syncReports) - 1; i >= 0 && s.syncReports[i].index == 0; i-- {
+		s.syncReports[i].index = last
 	}
+}
+
+// takeSynced removes the reports that are due when the leader's log is durable up to index.
+func (s *followerSet) takeSynced(index uint64) (due []syncReport) {
+	n := 0
+	for n < len(s.syncReports) && s.syncReports[n].index != 0 && s.syncReports[n].index <= index {
+		n++
+	}
+	due, s.syncReports = s.syncReports[:n], s.syncReports[n:]
+	return due
 }
 
 // noteDurable examines a message that has waited for a sync.
@@ -66,11 +78,10 @@ func (p *peer) noteDurable(m *raftpb.Message) {
 		p.acks.advance(m.Term, m.Index)
 		return
 	}
-	for ; m.Term == p.term && len(p.syncReports) > 0; p.syncReports = p.syncReports[1:] {
-		r := p.syncReports[0]
-		if r.index == 0 || r.index > m.Index {
-			break
-		}
+	if m.Term != p.term {
+		return
+	}
+	for _, r := range p.followers.takeSynced(m.Index) {
 		own := storage.LogPosition{Region: p.regionID, Term: m.Term, Index: r.index}
 		if all, ok := p.loop.withDependencies(own, r.after); ok {
 			r.to <- all

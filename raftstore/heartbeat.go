@@ -9,6 +9,28 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
+// heartbeatState records what a leader has last reported to the placement driver. The write loop owns it.
+type heartbeatState struct {
+	pendingPeers int
+	traffic      uint64
+	ticksLeft    int // until the pending peers are counted again
+}
+
+// tick returns true once in a period.
+func (h *heartbeatState) tick(period int) bool {
+	if h.ticksLeft--; h.ticksLeft > 0 {
+		return false
+	}
+	h.ticksLeft = period
+	return true
+}
+
+// onReport returns the traffic since the last report.
+func (h *heartbeatState) onReport(pendingPeers int, traffic uint64) (written uint64) {
+	written, h.pendingPeers, h.traffic = traffic-h.traffic, pendingPeers, traffic
+	return written
+}
+
 // heartbeat reports the region to the placement driver.
 func (p *peer) heartbeat() {
 	region := p.region.Load()
@@ -16,18 +38,15 @@ func (p *peer) heartbeat() {
 		return
 	}
 	pending := p.pendingPeers()
-	p.pendingNow = len(pending)
-	written := p.traffic.Load() - p.reported
-	p.reported += written
 	p.store.placement.RegionHeartbeat(&pdpb.RegionHeartbeatRequest{
 		Region:          region,
 		Leader:          p.self(),
 		Term:            p.term,
 		PendingPeers:    pending,
 		DownPeers:       p.downPeers(region),
-		BytesWritten:    written,
-		ApproximateSize: p.size.Load(),
-		ApproximateKeys: p.keys.Load(),
+		BytesWritten:    p.beats.onReport(len(pending), p.traffic.Load()),
+		ApproximateSize: p.size.bytes.Load(),
+		ApproximateKeys: p.size.keys.Load(),
 	})
 }
 
@@ -51,13 +70,13 @@ func (p *peer) pendingPeers() []*metapb.Peer {
 const downElections = 10
 
 func (p *peer) downPeers(region *metapb.Region) []*pdpb.PeerStats {
-	if p.hibernates.Load() { // which it would not, had a store fallen silent
+	if p.hibernation.asleep.Load() { // which it would not, had a store fallen silent
 		return nil
 	}
 	limit := p.store.cfg.TickInterval * time.Duration(downElections*p.store.cfg.ElectionTicks)
 	var down []*pdpb.PeerStats
 	for _, m := range region.Peers {
-		heard, ok := p.lastHeard[m.Id]
+		heard, ok := p.members.lastHeard[m.Id]
 		if m.Id == p.id || !ok {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
@@ -28,14 +29,77 @@ import (
 // Hibernation is safe because it only stops clocks: it can lengthen the time during which a follower refuses to vote, but never
 // shorten it. Stores older than 8.5.3 do not respond to the request, so their regions stay awake.
 
-// hibernation is the hibernation state of a peer. The peer's write loop owns it.
+// hibernation is the hibernation state of a peer. The write loop owns it; any goroutine may read asleep.
+//
+//	leader    active --tick--> idle --tick--> requested --agree, sleep--> asleep --wake--> active
+//	follower  active -----------------------sleep-----------------------> asleep --wake--> active
+//
+// Invariants:
+//   - A leader sleeps only if all followers have agreed since its last request. Activity, or a follower that wakes, voids them all.
+//   - dependsOn is empty unless the peer is asleep. Each of those stores counts the peer once.
 type hibernation struct {
-	idleTicks   int
-	clientReads uint64          // number of read-index rounds that served clients
-	activity    uint64          // log end plus clientReads when the region was last active
-	agreed      map[uint64]bool // leader only: followers that have hibernated; nil before the request
-	sleptAt     time.Time
-	dependsOn   []*remoteStore // stores whose failure must wake this peer
+	asleep    atomic.Bool
+	idleTicks int
+	activity  uint64          // a counter that grows with each write and each read of a client, at the last tick
+	agreed    map[uint64]bool // the followers that have hibernated; nil unless the leader has requested that
+	sleptAt   time.Time
+	dependsOn []*remoteStore // stores whose failure must wake this peer
+}
+
+// tick is a leader's tick. After limit idle ones, the leader is to send requests if all peers have its log. It then waits for
+// responses, and must not tick raft.
+func (h *hibernation) tick(limit int, activity uint64, idle bool, replicated func() bool) (request, wait bool) {
+	switch {
+	case activity != h.activity:
+		h.activity = activity
+	case !idle: // a background read, as for resolved timestamps, delays hibernation but keeps the count
+		h.idleTicks, h.agreed = min(h.idleTicks, limit-1), nil
+		return false, false
+	default:
+		if h.idleTicks++; h.idleTicks < limit {
+			return false, false
+		}
+		if request = h.idleTicks == limit && replicated(); request {
+			h.agreed = map[uint64]bool{}
+		}
+		if h.agreed != nil && h.idleTicks <= limit+hibernateTicks {
+			return request, true
+		}
+	}
+	h.restart()
+	return false, false
+}
+
+func (h *hibernation) restart() { h.idleTicks, h.agreed = 0, nil }
+
+// agree records a follower's response, and reports whether all followers have agreed.
+func (h *hibernation) agree(follower uint64, followers int) bool {
+	if h.agreed == nil {
+		return false
+	}
+	h.agreed[follower] = true
+	return len(h.agreed) == followers
+}
+
+func (h *hibernation) sleep(now time.Time, dependsOn []*remoteStore) {
+	h.asleep.Store(true)
+	h.sleptAt, h.dependsOn = now, dependsOn
+}
+
+// wake returns the stores that the peer has depended on.
+func (h *hibernation) wake() (dependedOn []*remoteStore) {
+	h.asleep.Store(false)
+	h.restart()
+	dependedOn, h.dependsOn = h.dependsOn, nil
+	return dependedOn
+}
+
+// leaderSilence returns for how long a follower has slept without hearing from its leader's store.
+func (h *hibernation) leaderSilence(now time.Time) time.Duration {
+	if len(h.dependsOn) == 0 {
+		return 0
+	}
+	return min(now.Sub(h.sleptAt), now.Sub(h.dependsOn[0].heard))
 }
 
 // remoteStore tracks the liveness of another store that shares hibernating regions with this one. The write loop owns it.
@@ -61,45 +125,30 @@ func (p *peer) isIdle() bool {
 	region, last := p.region.Load(), p.logEnd.Load()
 	return region != nil && !p.stopped && p.leaderID != raft.None && !p.unfit() && !p.avoidsLeader() &&
 		p.appliedIndex == last && p.committed.Load() == last &&
-		!isJoint(region) && p.merge.Load() == nil && p.barrier.Load() == 0 &&
-		p.inbound == nil && p.applying == nil && len(p.outbound) == 0 &&
-		p.lastPart <= p.recorded &&
-		len(p.queue)+len(p.delayed)+len(p.proposals)+len(p.reads)+len(p.asked)+len(p.confirmed)+len(p.replications) == 0
+		!isJoint(region) && p.merge.prepared.Load() == nil && p.merge.barrier.Load() == 0 &&
+		p.snapshots.idle() && p.resolver.lastPart <= p.resolver.recorded &&
+		p.proposals.empty() && p.reads.empty() && len(p.merge.waiters) == 0
 }
 
 // isStable reports whether a leader has no leader transfer, membership change or unsafe recovery in progress.
 func (p *peer) isStable() bool {
-	return p.preparing == nil && !p.offered && len(p.promoting) == 0 && p.forsaken == nil && p.changing == 0
+	return p.transfer.idle() && p.members.stable()
 }
 
-// tickIdle counts a leader's idle ticks and requests hibernation at the limit. It reports whether the leader is waiting for
-// responses, in which case raft must not be ticked.
-func (p *peer) tickIdle() (waits bool) {
-	limit := int(p.store.cfg.HibernateAfter / p.store.cfg.TickInterval)
-	activity := p.logEnd.Load() + p.clientReads
-	switch {
-	case limit <= 0 || len(p.store.writeLoops) > 1 || activity != p.activity:
-		p.activity, p.idleTicks, p.agreed = activity, 0, nil
-		return false
-	case !p.isIdle() || !p.isStable(): // a background read, as for resolved timestamps, delays hibernation but keeps the count
-		p.idleTicks, p.agreed = min(p.idleTicks, limit-1), nil
+// tickIdle reports whether a leader is waiting for its followers to hibernate, in which case raft must not be ticked.
+func (p *peer) tickIdle() bool {
+	limit, last := int(p.store.cfg.HibernateAfter/p.store.cfg.TickInterval), p.logEnd.Load()
+	if limit <= 0 || len(p.store.writeLoops) > 1 {
 		return false
 	}
-	p.idleTicks++
-	switch {
-	case p.idleTicks < limit:
-		return false
-	case p.idleTicks == limit && p.matchedByAll() >= p.logEnd.Load():
-		p.agreed = map[uint64]bool{}
+	replicated := func() bool { return p.matchedByAll() >= last }
+	request, wait := p.hibernation.tick(limit, last+p.reads.clientRounds, p.isIdle() && p.isStable(), replicated)
+	if request {
 		for _, m := range p.region.Load().Peers {
 			p.sendExtra(m, raft_serverpb.ExtraMessageType_MsgHibernateRequest)
 		}
-		return true
-	case p.agreed != nil && p.idleTicks <= limit+hibernateTicks:
-		return true
 	}
-	p.idleTicks, p.agreed = 0, nil
-	return false
+	return wait
 }
 
 // sendExtra sends an ExtraMessage, which bypasses raft, to another peer.
@@ -124,25 +173,23 @@ func (l *writeLoop) onExtra(p *peer, msg *raft_serverpb.RaftMessage) {
 			p.sendExtra(from, raft_serverpb.ExtraMessageType_MsgHibernateResponse)
 		}
 	case raft_serverpb.ExtraMessageType_MsgHibernateResponse:
-		if !hasAll || !p.isLeader || p.agreed == nil || peerByID(p.region.Load(), from.Id) == nil {
-			return
-		}
-		p.agreed[from.Id] = true
-		if len(p.agreed) == len(p.region.Load().Peers)-1 && p.isIdle() && p.isStable() {
+		region := p.region.Load()
+		if hasAll && p.isLeader && peerByID(region, from.Id) != nil && p.hibernation.agree(from.Id, len(region.Peers)-1) &&
+			p.isIdle() && p.isStable() {
 			l.hibernate(p)
 		}
 	case raft_serverpb.ExtraMessageType_MsgRegionWakeUp:
+		p.hibernation.restart() // the follower has taken back its response, and would hold an election without heartbeats
 		l.touch(p)
 	}
 }
 
 // hibernate stops ticking a peer and starts tracking the stores that it depends on.
 func (l *writeLoop) hibernate(p *peer) {
-	if p.hibernates.Load() {
+	if p.hibernation.asleep.Load() {
 		return
 	}
-	p.hibernates.Store(true)
-	p.sleptAt = l.now
+	var stores []*remoteStore
 	for _, m := range p.region.Load().Peers {
 		if m.Id == p.id || !p.isLeader && m.Id != p.leaderID {
 			continue
@@ -153,8 +200,9 @@ func (l *writeLoop) hibernate(p *peer) {
 			l.companions[m.StoreId] = c
 		}
 		c.count(p.isLeader, 1)
-		p.dependsOn = append(p.dependsOn, c)
+		stores = append(stores, c)
 	}
+	p.hibernation.sleep(l.now, stores)
 	l.setTicking(p)
 }
 
@@ -168,20 +216,16 @@ func (c *remoteStore) count(leads bool, n int) {
 
 // wake resumes ticking a hibernating peer. A follower also wakes its leader.
 func (l *writeLoop) wake(p *peer) {
-	if !p.hibernates.Load() {
+	if !p.hibernation.asleep.Load() {
 		return
 	}
-	p.hibernates.Store(false)
-	for _, c := range p.dependsOn {
+	for _, c := range p.hibernation.wake() {
 		if c.count(p.isLeader, -1); c.led+c.followed == 0 {
 			delete(l.companions, c.store)
 		}
 	}
-	p.dependsOn, p.idleTicks, p.agreed = nil, 0, nil
 	if p.isLeader {
-		for id := range p.lastHeard { // all peers were up at hibernation, and their stores have sent heartbeats since
-			p.lastHeard[id] = l.now
-		}
+		p.members.onWake(l.now)
 	} else {
 		p.sendExtra(p.findPeer(p.leaderID), raft_serverpb.ExtraMessageType_MsgRegionWakeUp)
 	}
@@ -213,7 +257,7 @@ func (l *writeLoop) tickRemoteStores() {
 // dependents returns the hibernating peers that depend on a store, sorted by region id.
 func (l *writeLoop) dependents(c *remoteStore) (peers []*peer) {
 	for _, p := range l.peers {
-		if slices.Contains(p.dependsOn, c) {
+		if slices.Contains(p.hibernation.dependsOn, c) {
 			peers = append(peers, p)
 		}
 	}
@@ -231,8 +275,8 @@ func (l *writeLoop) wakeDependents(c *remoteStore) {
 // up to one election timeout, so that hibernation does not delay the election after a leader failure.
 func (l *writeLoop) suspectLeader(p *peer) {
 	missed := 0
-	if !p.isLeader && len(p.dependsOn) > 0 {
-		missed = int(min(l.now.Sub(p.sleptAt), l.now.Sub(p.dependsOn[0].heard)) / l.store.cfg.TickInterval)
+	if !p.isLeader {
+		missed = int(p.hibernation.leaderSilence(l.now) / l.store.cfg.TickInterval)
 	}
 	l.touch(p)
 	for range min(missed, l.store.cfg.ElectionTicks) {

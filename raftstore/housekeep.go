@@ -110,7 +110,7 @@ func (h *housekeeper) turn() {
 	if now.Sub(h.beaten) >= h.cfg.PlacementInterval {
 		h.beaten = now
 		reportAll(peers)
-		h.splitter.lookAtShrunk(peers)
+		h.splitter.recheckSizes(peers)
 	}
 }
 
@@ -173,11 +173,11 @@ func (h *housekeeper) flushForLog(last int64) int64 {
 
 // compact cuts a region's log up to a durable index, sparing what other peers may need.
 func (l *writeLoop) compact(p *peer, durable uint64) {
-	if p.stopped || p.rn == nil || p.applying != nil || p.inbound != nil || p.merge.Load() != nil {
+	if p.stopped || p.rn == nil || p.snapshots.receiving() || p.merge.prepared.Load() != nil {
 		return
 	}
 	index := durable
-	if b := p.barrier.Load(); b > 0 {
+	if b := p.merge.barrier.Load(); b > 0 {
 		index = min(index, b-1)
 	}
 	if !p.sole && p.log.Bytes() < l.store.cfg.LogKeepBytes {

@@ -106,8 +106,8 @@ func (p *peer) changePeers(region *metapb.Region, changes []*pdpb.ChangePeer) {
 	if len(changes) == 2 && changes[0].ChangeType == eraftpb.ConfChangeType_AddNode &&
 		changes[1].ChangeType == eraftpb.ConfChangeType_RemoveNode {
 		in, out := peerByID(region, changes[0].GetPeer().GetId()), peerByID(region, changes[1].GetPeer().GetId())
-		if in.GetRole() == metapb.PeerRole_Learner && out != nil && out.Role == metapb.PeerRole_Voter && p.mayRemove(region, out) {
-			p.promoting[in.Id] = out.Id
+		if in.GetRole() == metapb.PeerRole_Learner && out != nil && out.Role == metapb.PeerRole_Voter && p.mayRemove(region, out.Id) {
+			p.members.planPromotion(in.Id, out.Id)
 		}
 		return
 	}
@@ -118,11 +118,11 @@ func (p *peer) changePeers(region *metapb.Region, changes []*pdpb.ChangePeer) {
 // tickJoint proposes leaving a joint configuration. A leader that is being removed transfers its leadership instead.
 func (p *peer) tickJoint() {
 	region := p.region.Load()
-	if p.changing == p.term || !isJoint(region) {
+	if p.members.changing(p.term) || !isJoint(region) {
 		return
 	}
-	if self := peerByID(region, p.id); self.GetRole() == metapb.PeerRole_DemotingVoter {
-		p.mayRemove(region, self)
+	if peerByID(region, p.id).GetRole() == metapb.PeerRole_DemotingVoter {
+		p.mayRemove(region, p.id)
 		return
 	}
 	p.proposeChange(region, memberChange{change: leaveJoint})

@@ -110,8 +110,7 @@ func (s *Store) load(state regionState, log *raftlog.Storage) error {
 	}
 	p := s.newPeer(region.Id, me.Id)
 	p.at, p.current, p.prepared, p.barred = at, region, state.MergeState, state.barrier
-	p.merge.Store(state.MergeState)
-	p.barrier.Store(state.barrier)
+	p.merge.publish(state.MergeState, state.barrier)
 	p.born.Store(state.TabletIndex)
 	p.applier.p.applied.Store(at.index)
 	s.regions.publish(shaped{p: p, region: region, isNew: true})
@@ -161,7 +160,7 @@ func (l *writeLoop) adopt(c *createdPeer) {
 		l.store.sup.fail(err)
 		return
 	}
-	p.splitIndex = initialIndex
+	p.snapshots.onSplit(initialIndex)
 	l.peers[p.regionID] = p
 	l.setTicking(p)
 	l.touch(p)
@@ -223,11 +222,12 @@ func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 		p.screenForSlowStore(&m, msg.FromPeer.StoreId) {
 		return
 	}
-	p.note(msg.FromPeer)
+	p.election.onContact()
+	p.members.onMessage(p.region.Load(), msg.FromPeer, l.now)
 	p.noteAcknowledgement(msg.FromPeer, &m)
 	switch m.Type {
 	case raftpb.MsgTimeoutNow:
-		p.acceptOffer(m, l.now)
+		p.stepTimeoutNow(m, l.now)
 	case raftpb.MsgReadIndex:
 		if err := p.stepReadIndex(m); err != nil {
 			l.store.log.Warn("message dropped", "region", p.regionID, "from", msg.FromPeer, "err", err)
@@ -236,24 +236,6 @@ func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 		p.step(m)
 	}
 	l.touch(p)
-}
-
-// note remembers who speaks.
-func (p *peer) note(from *metapb.Peer) {
-	p.silence = 0
-	if p.lastHeard != nil {
-		p.lastHeard[from.Id] = p.loop.now
-	}
-	if peerByID(p.region.Load(), from.Id) != nil {
-		delete(p.contacts, from.Id)
-		return
-	}
-	if p.contacts == nil {
-		p.contacts = map[uint64]*metapb.Peer{}
-	}
-	if len(p.contacts) < peersMax {
-		p.contacts[from.Id] = from
-	}
 }
 
 // mayHavePromised tells whether peers may have answered a leader shortly before the store was restarted: that leader
@@ -289,20 +271,22 @@ func (l *writeLoop) fromRemoved(p *peer, msg *raft_serverpb.RaftMessage) bool {
 		return false
 	}
 	if t := raftpb.MessageType(msg.GetMessage().GetMsgType()); t == raftpb.MsgVote || t == raftpb.MsgPreVote {
-		p.tellRemoved(msg.FromPeer)
+		p.notifyRemoved(msg.FromPeer)
 	}
 	return true
 }
 
-// tickSilence has a learner that nobody speaks to ask whether it was removed: it may have been away when it was told. Others
-// ask by the votes that they want. This one wants none, and asks in the same form with a log that nobody would vote for.
-func (p *peer) tickSilence() {
-	p.tickLost()
-	if p.silence++; p.silence%(askElections*p.store.cfg.ElectionTicks) != 0 {
-		return
-	}
+// tickFollower has a peer ask whether it was removed while it was away. Voters ask their group by requesting votes. A learner does
+// the same with a log that gets no vote. All others may have left the region too, so a leaderless peer also asks the placement driver.
+func (p *peer) tickFollower() {
 	region := p.region.Load()
-	if peerByID(region, p.id).GetRole() != metapb.PeerRole_Learner {
+	isLearner := peerByID(region, p.id).GetRole() == metapb.PeerRole_Learner // it never gives its leader up
+	leaderless := region != nil && (isLearner && p.election.silentTicks > 0 || !isLearner && p.leaderID == raft.None)
+	askPlacement, askGroup := p.election.tick(leaderless, askElections*p.store.cfg.ElectionTicks)
+	if askPlacement {
+		p.store.sup.goRun(func() { p.askPlacement(region) })
+	}
+	if !askGroup || !isLearner {
 		return
 	}
 	for _, m := range region.Peers {
@@ -314,21 +298,6 @@ func (p *peer) tickSilence() {
 
 // askElections is how many elections' time of silence make a learner ask.
 const askElections = 4
-
-// tickLost has a peer without a leader ask the placement driver whether it was removed. Those that could tell may all have left the
-// region, too. It asks ever less often.
-func (p *peer) tickLost() {
-	region, unit := p.region.Load(), askElections*p.store.cfg.ElectionTicks
-	isLearner := peerByID(region, p.id).GetRole() == metapb.PeerRole_Learner // it never gives its leader up
-	if region == nil || isLearner && p.silence == 0 || !isLearner && p.leaderID != raft.None {
-		p.lost = 0
-		return
-	}
-	p.lost++
-	if n := p.lost / unit; p.lost%unit == 0 && (n&(n-1) == 0 || n%16 == 0) {
-		p.store.sup.goRun(func() { p.askPlacement(region) })
-	}
-}
 
 // askPlacement destroys the peer if the placement driver knows a later membership without it, or that its region is gone. region is
 // what the peer knows.
@@ -406,6 +375,8 @@ func (l *writeLoop) isTombstone(msg *raft_serverpb.RaftMessage) (bool, error) {
 	return true, nil
 }
 
+var errPeerRemoved = fmt.Errorf("%w: the peer was removed", storage.ErrUndetermined)
+
 // destruction is a peer on its way out.
 type destruction struct {
 	mark     mark
@@ -423,9 +394,9 @@ func (l *writeLoop) destroy(p *peer, confVer uint64) {
 	if p.stopped {
 		return
 	}
-	l.retire(p, fmt.Errorf("%w: the peer was removed", storage.ErrUndetermined))
+	l.retire(p, errPeerRemoved)
 	m := mark{state: markTombstone, peerID: p.id, confVer: confVer}
-	if !p.initialized() && p.applying == nil {
+	if !p.initialized() && p.snapshots.applying == nil {
 		l.bury(p, m)
 		return
 	}
@@ -438,13 +409,12 @@ func (l *writeLoop) retire(p *peer, outcome error) {
 	p.stopped = true
 	l.setTicking(p)
 	gone := errRegionNotFound(p.regionID)
-	p.failQueue(gone)
+	p.proposals.onDeposed(gone)
 	p.failReads(gone)
-	p.failConfirmed(gone)
-	finishAll(p.proposals, outcome)
-	p.proposals = nil
+	p.reads.failConfirmed(gone)
+	p.proposals.failInLog(outcome)
 	p.checkReplications()
-	l.dropOutbound(p)
+	p.snapshots.closeOutbound(l.store.log)
 	p.role.Store(&role{term: p.term})
 	l.store.regions.unlist(p)
 	if p.isLeader {

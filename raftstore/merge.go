@@ -39,7 +39,7 @@ import (
 // If the driver fails, the source's next leader goes on (merger.resumeMerges): to commit again does no harm.
 
 // merger drives region merges and holds the state that the source and the target of a merge share across apply loops. It is
-// safe for concurrent use; peer.merging allows one driver per region at a time.
+// safe for concurrent use.
 type merger struct {
 	cfg      *Config
 	log      *slog.Logger
@@ -47,12 +47,11 @@ type merger struct {
 	observer Observer
 	sup      *supervisor
 	router   *router
-	leaders  *leaderNotifier
 	disk     *regionStorage
 
 	mergeWaits mergeWaits
 	mergedAway mergedAway
-	endings    sync.Mutex // guards peer.ended, see applyFence
+	endings    sync.Mutex // guards mergeState.ended, see applyFence
 }
 
 // errNotMergeable is in the chain of errors about regions that cannot be merged as they are.
@@ -72,11 +71,11 @@ func (mg *merger) MergeRegion(ctx context.Context, at storage.Region, target *me
 	if t == nil || !t.initialized() || !sameEpoch(t.region.Load().RegionEpoch, target.RegionEpoch) || !t.role.Load().ready || !p.role.Load().ready {
 		return fmt.Errorf("%w: region %d has changed, or is not led by this store", errNotMergeable, target.Id)
 	}
-	if !p.merging.CompareAndSwap(false, true) {
+	if !p.merge.beginDriving() {
 		return fmt.Errorf("%w: region %d is being merged", errNotMergeable, source.Id)
 	}
-	defer p.merging.Store(false)
-	release, ok := t.holdBarrier()
+	defer p.merge.endDriving()
+	release, ok := t.merge.holdBarrier()
 	if !ok {
 		return fmt.Errorf("%w: region %d is busy with another merge", errNotMergeable, target.Id)
 	}
@@ -84,28 +83,24 @@ func (mg *merger) MergeRegion(ctx context.Context, at storage.Region, target *me
 	if err := errors.Join(mg.awaitReplication(ctx, p, 0), mg.retainLog(ctx, t, t.role.Load().term)); err != nil {
 		return err
 	}
-	if err := mg.prepareMerge(ctx, p, source, t, target); err != nil {
+	term := p.role.Load().term
+	mg.observer.OnLeader(source, term) // it may not have been told yet, and what it does then is to hold for the target, too
+	defer mg.sup.goRun(mg.observer.HandOver(source.Id, term))
+	defer mg.sup.goRun(mg.observer.HandOver(target.Id, t.role.Load().term))
+	if err := mg.prepareMerge(ctx, p, source.RegionEpoch, term, t, target); err != nil {
 		return err
 	}
 	return mg.finishMerge(ctx, p)
 }
 
-func (mg *merger) prepareMerge(ctx context.Context, p *peer, source *metapb.Region, t *peer, target *metapb.Region) error {
-	term, epoch := p.role.Load().term, source.RegionEpoch
-	mg.observer.OnLeader(source, term) // it may not have been told yet, and what it does then is to hold for the target, too
-	if targetTerm := t.role.Load().term; !mg.observer.Drain(source, term) || !mg.observer.Drain(target, targetTerm) {
-		mg.leaders.notifyLeader(source, term)
-		return fmt.Errorf("%w: transactions have locks in region %d or %d", errNotMergeable, source.Id, target.Id)
-	}
-	mg.observer.BeforeTransfer(source, term)
+func (mg *merger) prepareMerge(
+	ctx context.Context, p *peer, epoch *metapb.RegionEpoch, term uint64, t *peer, target *metapb.Region,
+) error {
 	payload, err := encodePrepareMerge(target, t.applied.Load(), epoch.Version, epoch.ConfVer)
-	if err == nil {
-		err = mg.router.propose(ctx, p, &proposal{payload: payload, kind: kindPrepareMerge, version: epoch.Version, wanted: term})
-	}
 	if err != nil {
-		mg.leaders.notifyLeader(source, term)
+		return err
 	}
-	return err
+	return mg.router.propose(ctx, p, &proposal{payload: payload, kind: kindPrepareMerge, version: epoch.Version, wanted: term})
 }
 
 // checkMerge tells why source cannot be merged into target, nil if it can. Transactional clients must be able to read the bounds
@@ -156,7 +151,7 @@ func joined(source, target *metapb.Region) *metapb.Region {
 func (mg *merger) finishMerge(ctx context.Context, p *peer) error {
 	var reason error
 	for {
-		m := p.merge.Load()
+		m := p.merge.prepared.Load()
 		if m == nil || mg.router.regions.get(p.regionID) != p {
 			return reason
 		}
@@ -226,7 +221,7 @@ func isBehind(at, wanted *metapb.RegionEpoch) bool {
 	return at.Version < wanted.Version || at.ConfVer < wanted.ConfVer
 }
 
-// passOn offers leadership of p to the store that leads the target, or to any other.
+// passOn transfers the leadership of p to the store that leads the target, or to any other.
 func (mg *merger) passOn(p, target *peer) {
 	p.loop.post(func(l *writeLoop) {
 		region := p.region.Load()
@@ -251,7 +246,7 @@ func (mg *merger) passOn(p, target *peer) {
 // commitMerge proposes CommitMerge once all peers of the source and of the target have the logs that it needs. An error that is not
 // undetermined says that it has had no effect.
 func (mg *merger) commitMerge(ctx context.Context, p, t *peer, m *raft_serverpb.MergeState) error {
-	release, ok := t.holdBarrier()
+	release, ok := t.merge.holdBarrier()
 	if !ok {
 		return fmt.Errorf("%w: region %d is busy with another merge", storage.ErrUndetermined, m.Target.Id)
 	}
@@ -281,18 +276,15 @@ func (mg *merger) rollbackMerge(ctx context.Context, p *peer, m *raft_serverpb.M
 	}
 	region := p.region.Load()
 	payload := encodeRollbackMerge(m.Commit, region.RegionEpoch.Version, region.RegionEpoch.ConfVer)
-	err := mg.router.propose(ctx, p, &proposal{payload: payload, kind: kindRollbackMerge, version: region.RegionEpoch.Version})
-	mg.leaders.notifyLeader(region, p.role.Load().term)
-	return err
+	return mg.router.propose(ctx, p, &proposal{payload: payload, kind: kindRollbackMerge, version: region.RegionEpoch.Version})
 }
 
-// mergeOnOrder merges the region into a neighbour.
-func (p *peer) mergeOnOrder(region, target *metapb.Region) {
-	s := p.store
-	s.sup.goRun(func() {
-		err := s.merger.MergeRegion(s.sup.ctx, storage.Region{ID: region.Id, Epoch: region.RegionEpoch}, target)
-		if err != nil && s.sup.ctx.Err() == nil {
-			s.log.Info("cannot merge region", "region", region.Id, "err", err)
+// handleOperator merges a region into a neighbour in the background.
+func (mg *merger) handleOperator(region, target *metapb.Region) {
+	mg.sup.goRun(func() {
+		err := mg.MergeRegion(mg.sup.ctx, storage.Region{ID: region.Id, Epoch: region.RegionEpoch}, target)
+		if err != nil && mg.sup.ctx.Err() == nil {
+			mg.log.Info("cannot merge region", "region", region.Id, "err", err)
 		}
 	})
 }
@@ -300,11 +292,11 @@ func (p *peer) mergeOnOrder(region, target *metapb.Region) {
 // resumeMerges goes on with merges that were interrupted.
 func (mg *merger) resumeMerges(peers []*peer) {
 	for _, p := range peers {
-		if p.merge.Load() == nil || !p.role.Load().ready || !p.merging.CompareAndSwap(false, true) {
+		if p.merge.prepared.Load() == nil || !p.role.Load().ready || !p.merge.beginDriving() {
 			continue
 		}
 		mg.sup.goRun(func() {
-			defer p.merging.Store(false)
+			defer p.merge.endDriving()
 			if err := mg.finishMerge(mg.sup.ctx, p); err != nil && mg.sup.ctx.Err() == nil {
 				mg.log.Info("merge interrupted", "region", p.regionID, "err", err)
 			}

@@ -50,12 +50,13 @@ func (l *applyLoop) applyFence(a *applier) error {
 	if a.prepared != nil {
 		l.store.merger.endings.Lock()
 		l.fencing = true
-		if a.p.ended {
+		if a.p.merge.ended {
 			return nil
 		}
 	}
 	next := cloneRegion(a.current)
 	next.RegionEpoch.Version++
+	l.succeedInEpoch(a, next, nil, nil)
 	err := l.setRegion(a, next)
 	if err != nil {
 		l.endFence()
@@ -75,7 +76,7 @@ func (l *applyLoop) endFence() {
 func (mg *merger) end(source *peer) {
 	mg.endings.Lock()
 	defer mg.endings.Unlock()
-	source.ended = true
+	source.merge.end()
 }
 
 // errSourceBehind says that a CommitMerge has to wait for its source.
@@ -93,11 +94,11 @@ func (l *applyLoop) applyCommitMerge(a *applier, index uint64, body []byte) erro
 		return fmt.Errorf("%w: region %d has no neighbour %d", errBadCommand, a.current.Id, source.Id)
 	}
 	p := l.store.regions.get(source.Id)
-	if p == nil || p.merge.Load().GetCommit() != prepared {
+	if p == nil || p.merge.prepared.Load().GetCommit() != prepared {
 		return fmt.Errorf("%w: region %d", errSourceBehind, source.Id)
 	}
 	end := raft_serverpb.RegionLocalState{
-		State: raft_serverpb.PeerState_Tombstone, Region: source, MergeState: p.merge.Load(), TabletIndex: p.born.Load(),
+		State: raft_serverpb.PeerState_Tombstone, Region: source, MergeState: p.merge.prepared.Load(), TabletIndex: p.born.Load(),
 	}
 	raw, err := end.Marshal()
 	if err != nil {
@@ -110,14 +111,14 @@ func (l *applyLoop) applyCommitMerge(a *applier, index uint64, body []byte) erro
 		l.setBarrier(a, index)
 	}
 	a.report.split = true // as for a split, the log must not be lost before this is durable
+	l.succeedInEpoch(a, next, p, source)
 	l.merges = append(l.merges, merged{source: p, target: a.p, from: source, to: next})
 	return l.setRegion(a, next)
 }
 
 // publishMerged tells who has to know, once the new descriptors are visible.
 func (l *applyLoop) publishMerged(m merged) {
-	m.target.size.Add(m.source.size.Load())
-	m.target.keys.Add(m.source.keys.Load())
+	m.target.size.onMerge(&m.source.size)
 	m.source.loop.post(func(w *writeLoop) {
 		w.retire(m.source, errRegionNotFound(m.from.Id)) // what is under way came behind PrepareMerge, and has no effect
 		m.source.apply.box.put(applyTask{p: m.source, destroy: &destruction{isMerged: true}})
@@ -182,7 +183,7 @@ func (mg *merger) hurrySource(m mergeWait) {
 	p := mg.router.regions.get(m.source)
 	switch {
 	case p == nil: // a split will make it
-	case p.merge.Load().GetCommit() == m.prepared:
+	case p.merge.prepared.Load().GetCommit() == m.prepared:
 		mg.wakeTarget(m.source)
 	default:
 		p.loop.post(func(l *writeLoop) { l.commitTo(p, m.prepared) })

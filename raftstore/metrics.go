@@ -28,7 +28,7 @@ var proposalNames = [...]string{
 	kindFlashbackWrite: "flashback_write", kindPrepareFlashback: "prepare_flashback", kindFinishFlashback: "finish_flashback",
 	kindPrepareMerge: "prepare_merge", kindCommitMerge: "commit_merge", kindRollbackMerge: "rollback_merge",
 	kindFenceMerge: "fence_merge", kindIngest: "ingest", kindPart: "atomic_part", kindDecision: "atomic_decision",
-	kindCommitMap: "commit_map",
+	kindCommitMap: "commit_map", kindHandover: "handover",
 }
 
 func newMetrics() *metrics {

@@ -22,12 +22,11 @@ import (
 // witness is an observer that remembers.
 type witness struct {
 	mu        sync.Mutex
-	leaders   map[leadership]int // calls of OnLeader
-	hold      chan struct{}      // not nil: what BeforeTransfer waits for
-	asked     chan uint64        // gets the term when it begins to wait
-	before    []uint64           // terms of BeforeTransfer
-	drains    int                // calls of Drain
-	locked    bool               // Drain refuses
+	hold      chan struct{} // not nil: what HandOver waits for
+	asked     chan uint64   // gets the term when it begins to wait
+	before    []uint64      // terms of HandOver
+	resumed   int           // calls of what HandOver has returned
+	begun     []storage.Succession
 	splits    []raftstore.Split
 	onSplit   func(raftstore.Split)
 	onErase   func([]storage.Modify) func()
@@ -36,23 +35,17 @@ type witness struct {
 	onLoss    func(region uint64, left *metapb.Region)
 }
 
-type leadership struct{ region, term uint64 }
-
 func newWitness() *witness {
 	return &witness{
-		leaders: map[leadership]int{}, asked: make(chan uint64, 1), onSplit: func(raftstore.Split) {},
+		asked: make(chan uint64, 1), onSplit: func(raftstore.Split) {},
 		onErase: func([]storage.Modify) func() { return nil }, onLoss: func(uint64, *metapb.Region) {},
 		onApplied: func(storage.AppliedWrite) {}, onExpire: func(storage.CommitMap) {},
 	}
 }
 
-func (w *witness) OnLeader(region *metapb.Region, term uint64) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.leaders[leadership{region.Id, term}]++
-}
+func (w *witness) OnLeader(*metapb.Region, uint64) {}
 
-func (w *witness) BeforeTransfer(_ *metapb.Region, term uint64) {
+func (w *witness) HandOver(_, term uint64) func() {
 	w.mu.Lock()
 	hold := w.hold
 	w.before = append(w.before, term)
@@ -60,6 +53,11 @@ func (w *witness) BeforeTransfer(_ *metapb.Region, term uint64) {
 	if hold != nil {
 		w.asked <- term
 		<-hold
+	}
+	return func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.resumed++
 	}
 }
 
@@ -70,11 +68,10 @@ func (w *witness) OnSplit(s raftstore.Split) {
 	w.onSplit(s)
 }
 
-func (w *witness) Drain(*metapb.Region, uint64) bool {
+func (w *witness) OnSuccession(s storage.Succession) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.drains++
-	return !w.locked
+	w.begun = append(w.begun, s)
 }
 
 func (w *witness) OnMerge(_, _ *metapb.Region) {}
@@ -103,16 +100,10 @@ func (w *witness) OnLoss(region uint64, left *metapb.Region) {
 	w.onLoss(region, left)
 }
 
-// heardTwice tells whether OnLeader was called twice for a leadership of the region.
-func (w *witness) heardTwice(region uint64) bool {
+func (w *witness) hasResumed() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for l, n := range w.leaders {
-		if l.region == region && n > 1 {
-			return true
-		}
-	}
-	return false
+	return w.resumed > 0
 }
 
 // successor returns the leader of region 1, if there is one, and the peer that offer gives the leadership to.
@@ -164,45 +155,6 @@ func TestTransferWaitsForObserver(t *testing.T) {
 	require.Empty(t, c.watch.asked)
 }
 
-// The observer can put off a deferrable transfer, but no other.
-func TestDeferrableTransfer(t *testing.T) {
-	c := replicated(t, raftstore.Config{})
-	c.awaitLeader(1)
-	w := c.watch
-	transfer := func(deferrable bool) (drains, prepared int) {
-		if from, to := c.successor(); from != nil {
-			order := &pdpb.TransferLeader{Peer: to}
-			if deferrable {
-				storage.SetDeferrable(order)
-			}
-			from.store.Operator(&pdpb.RegionHeartbeatResponse{RegionId: 1, TransferLeader: order})
-		}
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		return w.drains, len(w.before)
-	}
-	setLocked := func(locked bool) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.locked, w.before = locked, nil
-	}
-	isPrepared := func(deferrable bool) func() bool {
-		return func() bool {
-			_, prepared := transfer(deferrable)
-			return prepared > 0
-		}
-	}
-	setLocked(true)
-	c.eventually("refused twice", func() bool {
-		drains, _ := transfer(true)
-		return drains > 2
-	})
-	require.False(t, isPrepared(true)())
-	c.eventually("forced", isPrepared(false))
-	setLocked(false)
-	c.eventually("allowed", isPrepared(true))
-}
-
 // Whoever has prepared for the end of a leadership hears that it lasts.
 func TestObserverHearsOfFailedOffer(t *testing.T) {
 	c := replicated(t, raftstore.Config{})
@@ -215,7 +167,7 @@ func TestObserverHearsOfFailedOffer(t *testing.T) {
 				c.offer()
 			}
 		}
-		return c.watch.heardTwice(1)
+		return c.watch.hasResumed()
 	})
 }
 
@@ -252,7 +204,7 @@ func TestSplitIsToldFirst(t *testing.T) {
 	require.EqualValues(t, 1, w.splits[0].RegionID)
 	require.Equal(t, parent.Term, w.splits[0].Term)
 	require.Equal(t, []uint64{parent.Term}, w.before)
-	require.Eventually(t, func() bool { return w.heardTwice(1) }, time.Minute, time.Millisecond)
+	require.Eventually(t, w.hasResumed, time.Minute, time.Millisecond)
 	awaitLeader(t, m.store, regions[0].Id)
 	child, _ := m.store.Region(regions[0].Id)
 	require.Equal(t, w.splits[0].FirstTerm, child.Term)

@@ -66,7 +66,7 @@ func isSuperseded(region *metapb.Region, successors []*pdpb.Region, storeID uint
 
 // mergeTargets returns the targets of the merge that the peer is prepared for, and of those in the unapplied part of its log.
 func (p *peer) mergeTargets() (targets []*metapb.Region, err error) {
-	if m := p.merge.Load(); m != nil {
+	if m := p.merge.prepared.Load(); m != nil {
 		targets = append(targets, m.Target)
 	}
 	last, err := p.log.LastIndex()

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
-	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -18,7 +17,8 @@ import (
 // peer is one replica of a region on this store. Its parts have one owner each, so there is no mutex:
 //
 //	published  written by the loop named, read by anyone
-//	core       the raft node and what it needs: the region's write loop
+//	machines   the state of one job each
+//	core       the raft node and its state as of the last Ready: the region's write loop
 //	applier    the data: the region's apply loop
 type peer struct {
 	store    *Store
@@ -32,11 +32,6 @@ type peer struct {
 	region atomic.Pointer[metapb.Region]
 	// applied is the index up to which the data is visible. Apply loop.
 	applied atomic.Uint64
-	// shrunk is how many more times the size is looked at although little is written: a range was deleted, which the engine frees
-	// by and by. Apply loop and housekeeper.
-	shrunk atomic.Int32
-	// written counts the bytes applied since the size was last looked at. Apply loop; reset by the size check.
-	written atomic.Uint64
 	// traffic counts all bytes applied. Apply loop.
 	traffic atomic.Uint64
 	// committed is what other peers may have applied: it is raised before they hear of it. Write loop.
@@ -47,30 +42,18 @@ type peer struct {
 	acceptsParts atomic.Bool
 	// submittedParts counts the parts that are on their way to the write loop. They are counted before acceptsParts is read.
 	submittedParts atomic.Int32
-	// role is what the peer is to its group. Write loop.
+	// role is the peer's place in its group. Write loop.
 	role atomic.Pointer[role]
 	// logEnd and logStart bracket the log for the housekeeper, logBytes is its size: it looks only where something can be
 	// cut. Write loop.
 	logEnd, logStart atomic.Uint64
 	logBytes         atomic.Int64
-	// renewing is set while a lease renewal is under way, by the reader that asks for it.
-	renewing atomic.Bool
-	// sizing is set while a size check is queued or running: two would split at keys chosen for one.
-	sizing atomic.Bool
-	// merge is the merge that the region is prepared for, nil if there is none. Apply loop.
-	merge atomic.Pointer[raft_serverpb.MergeState]
-	// merging is set while somebody merges the region, takes that back, or releases its barrier.
-	merging atomic.Bool
-	// joining counts the merges into the region that this store is about to commit, see holdBarrier.
-	joining atomic.Int32
-	// barrier is the index from which on the log must be kept for a CommitMerge, 0 if there is none. Apply loop.
-	barrier atomic.Uint64
 	// born is the index of the snapshot that the data began with, 0 if there was none: all entries behind it were applied here. It
 	// changes while nothing is applied.
 	born atomic.Uint64
 	// commitMap is the region's commit map as a reader has last decoded it.
 	commitMap atomic.Pointer[cachedCommitMap]
-	// safe is what stale reads are served by.
+	// safe is the safe timestamp for stale reads.
 	safe safeTS
 	// acks tracks the entries that the peer has acknowledged as a follower. Write loop.
 	acks acknowledgements
@@ -82,21 +65,38 @@ type peer struct {
 	damaged atomic.Bool
 	// diverged: the data differs from that of the other replicas, see consistency.go. It implies damaged.
 	diverged atomic.Bool
-	// mergedAt is when the region last got the keys of another one, or nil. Apply loop.
-	mergedAt atomic.Pointer[time.Time]
+	// lineage tracks the handovers of the region.
+	lineage lineage
 	// checkpoint is the index of the last checkpoint that was applied. Apply loop.
 	checkpoint atomic.Uint64
 	// replayEnd is the end of the log when the raft node was made. Write loop.
 	replayEnd atomic.Uint64
-	// hibernates: it has no ticks, see hibernate.go. Write loop.
-	hibernates atomic.Bool
-	// ended: the region's keys are another's, or about to be. Under merger.endings.
-	ended bool
-	// size and keys are the last estimate. Size check.
-	size, keys atomic.Uint64
 
+	machines
 	core
 	applier
+}
+
+// machines are the state machines of a peer. Only a machine's own methods write its fields, which TestMachinesOwnTheirFields checks.
+// Machines of different types do not call each other: methods of the peer pass results between them and raft.
+// The write loop owns them, unless the comment of a type says otherwise.
+type machines struct {
+	proposals   proposalQueue  // connected in propose.go
+	reads       readQueue      // readindex.go
+	lease       leaderLease    // readindex.go
+	transfer    leaderTransfer // transfer.go
+	members     membership     // member.go, joint.go, unsaferecovery.go
+	snapshots   snapshotState  // snapshot.go, receive.go
+	size        regionSize     // sizecheck.go
+	merge       mergeState     // merge.go, barrier.go
+	hibernation hibernation    // hibernate.go
+	resolver    resolver       // atomicresolve.go
+	parts       atomicLeader   // atomicdecide.go
+	followers   followerSet    // thrifty.go, followerack.go
+	election    electionState  // lifecycle.go, evacuate.go, evictslow.go
+	owed        debt           // amnesia.go
+	beats       heartbeatState // heartbeat.go
+	pace        pace           // slowdown.go
 }
 
 // role is a peer's place in its group. It is replaced, never changed.
@@ -106,13 +106,14 @@ type role struct {
 	isLeader bool
 	// ready: an entry of the leader's term is applied here, so all that former leaders acknowledged is.
 	ready bool
-	// always: the only voter; nobody else can be elected.
+	// always: the only voter, so no other peer can be elected.
 	always bool
-	// alone: there are no other peers, so nobody else serves reads.
+	// alone: there are no other peers, so only this one serves reads.
 	alone bool
-	// lease: nobody else can be elected before.
+	// lease: no other peer can be elected before it.
 	lease time.Time
-	tenure
+	// termSeen is when the peer learned of the term.
+	termSeen time.Time
 }
 
 // core is the part of a peer that its write loop owns.
@@ -120,63 +121,17 @@ type core struct {
 	rn       *raft.RawNode
 	log      *raftlog.Storage
 	term     uint64
-	tenure   tenure
+	termSeen time.Time
 	leaderID uint64
 	isLeader bool
 	touched  bool // in the loop's list of peers to look at
-	silence  int  // ticks since somebody of the group spoke
-	lost     int  // ticks since the peer last knew a leader
 	ticksAt  int  // place in the loop's list of those that need ticks, from 1 on; 0: not in it
 	stopped  bool // on its way out: nothing is stepped any more
 	sole     bool // the only voter, and no learners: needs no ticks while it leads
 
-	queue     []*proposal // not yet proposed
-	delayed   []delayedProposal
-	proposals []*proposal // in the log, by (term, sequence number)
-	seq       uint64
-	lastAdmin uint64 // sequence number of the last proposal that was no write
-	orphaned  int    // ticks since the peer lost leadership with proposals unanswered
-
-	reads        []*read      // to be asked about
-	asked        []*readRound // waiting for raft, in order
-	confirmed    []*readRound // waiting to be applied
-	readSeq      uint64
-	postponed    bool      // raft has not been asked for some round; see lacksReadIndex
-	noLeaseTerm  uint64    // in this term leadership was offered to another: leases are not safe
-	preparing    *transfer // to offer it: the observer is told
-	offered      bool      // leadership is offered to another peer
-	offerIn      int       // ticks until an unfit store offers it again
-	yielded      int       // votes that an unfit store has not asked for since it knew a leader
-	held         int       // tasks for the apply loop that wait for the disk, see hold
-	reshaped     uint64    // index of the last admin command that was passed to the apply loop
-	splitIndex   uint64    // applied index at which a split was seen, or made the region, that may not be durable; 0: none
+	held         int // tasks for the apply loop that wait for the disk, see hold
 	appliedIndex uint64
 	appliedTerm  uint64
-	changing     uint64 // the term in which a membership change is under way; 0: none
-	beganAt      uint64 // conf_ver of the region that the raft node was made with, which may be later than what is reported next
-	owed         debt   // entries that the log has lost; see amnesia.go
-
-	forsaken    []uint64                // stores whose peers are lost for good, see unsaferecovery.go
-	contacts    map[uint64]*metapb.Peer // senders that are not in the region as known here
-	lastHeard   map[uint64]time.Time    // leader: by peer id
-	promoting   map[uint64]uint64       // leader: learners to make voters once they have caught up, and whose places they take, or 0
-	pendingNow  int                     // leader: peers in the last heartbeat's pending list
-	reported    uint64                  // traffic up to the last heartbeat
-	ticksToBeat int
-
-	evictingSince   time.Time // follower: start of the last attempt to evict a slow leader; see evictslow.go
-	lastResortUntil time.Time // leader: until then it makes no offer for being slow
-
-	heldOffer    *heldOffer // follower: see acceptOffer
-	pace         pace
-	replications []*replication
-	hibernation
-	leaderState
-	resolver
-
-	inbound  *receivedSnapshot   // received whole, not yet accepted by raft
-	applying *metapb.Region      // of the snapshot accepted last, until it is the data
-	outbound []*outboundSnapshot // made for raft, not yet sent
 }
 
 // newPeer returns the handle of a peer. Its core is made by its write loop, its applier by the maker.
@@ -186,6 +141,7 @@ func (s *Store) newPeer(regionID, peerID uint64) *peer {
 	p.apply = s.applyLoops[applyLoopIndex(regionID, len(s.applyLoops))]
 	p.applier.p = p
 	p.role.Store(&role{})
+	p.lineage.reset(s.clock.Now())
 	return p
 }
 
@@ -197,14 +153,15 @@ func (p *peer) initCore(log *raftlog.Storage) error {
 	p.log = log
 	p.appliedIndex, p.appliedTerm = p.applied.Load(), p.at.term
 	region := p.region.Load()
-	log.Conf, p.beganAt = confState(region), region.GetRegionEpoch().GetConfVer()
+	log.Conf = confState(region)
+	p.members.load(region)
 	log.MakeSnapshot = p.makeSnapshot
 	log.RaiseCommit(p.appliedIndex)
 	if last, _ := log.LastIndex(); last < p.appliedIndex {
 		return fmt.Errorf("%w: region %d: applied index %d is beyond the log, which ends at %d", raftlog.ErrCorrupt, p.regionID,
 			p.appliedIndex, last)
 	}
-	if err := p.resetResolver(p.at); err != nil {
+	if err := p.resolver.reset(p.regionID, p.at); err != nil {
 		return err
 	}
 	cfg := &p.store.cfg
@@ -230,16 +187,14 @@ func (p *peer) initCore(log *raftlog.Storage) error {
 		return fmt.Errorf("region %d: %w", p.regionID, err)
 	}
 	p.rn = rn
-	if p.term = log.HardState().Term; p.tenure.termSeen.IsZero() {
-		p.tenure.termSeen = p.store.clock.Now()
-	}
+	p.term = log.HardState().Term
 	p.setSole()
 	p.publishLog()
 	p.replayEnd.Store(p.logEnd.Load())
 	return nil
 }
 
-// initialized tells whether the peer has data.
+// initialized reports whether the peer has data.
 func (p *peer) initialized() bool { return p.region.Load() != nil }
 
 // descriptor is the region, for a leader: as applied, or, of one whose first data is on its way from log to engine, as in the
@@ -248,28 +203,28 @@ func (p *peer) descriptor() *metapb.Region {
 	if r := p.region.Load(); r != nil {
 		return r
 	}
-	return p.applying
+	return p.snapshots.applying
 }
 
-// setSole notes whether the peer is alone in its group.
+// setSole records whether the peer is alone in its group.
 func (p *peer) setSole() {
 	r := p.region.Load()
 	p.sole = r != nil && len(r.Peers) == 1 && r.Peers[0].Id == p.id
 }
 
-// onlyVoter tells whether no other peer can be elected, or is asked.
+// onlyVoter reports whether no other peer can be elected, or is asked.
 func (p *peer) onlyVoter() bool {
 	cs := confState(p.region.Load())
 	return len(cs.Voters) == 1 && cs.Voters[0] == p.id && len(cs.VotersOutgoing) == 0
 }
 
-// needsTicks tells whether time matters to the peer. The only peer of a region, once elected, needs none. One without data
+// needsTicks reports whether time matters to the peer. The only peer of a region, once elected, needs none. One without data
 // does: it may be a voter all the same, and would never find out that the leader it has once heard of is gone.
 func (p *peer) needsTicks() bool {
-	return !p.stopped && !p.hibernates.Load() && !(p.sole && p.isLeader)
+	return !p.stopped && !p.hibernation.asleep.Load() && !(p.sole && p.isLeader)
 }
 
-// publishLog tells the housekeeper the extent of the log.
+// publishLog makes the extent of the log known to the housekeeper.
 func (p *peer) publishLog() {
 	last, _ := p.log.LastIndex()
 	p.logEnd.Store(last)
@@ -277,24 +232,16 @@ func (p *peer) publishLog() {
 	p.logBytes.Store(p.log.Bytes())
 }
 
-// publishRole makes the peer's place known, keeping the lease while it leads in the same term.
-func (p *peer) publishRole(lease time.Time) {
-	r := &role{term: p.term, leader: p.findPeer(p.leaderID), isLeader: p.isLeader, tenure: p.tenure}
+// publishRole makes the peer's role and lease known to other goroutines.
+func (p *peer) publishRole() {
+	r := &role{term: p.term, leader: p.findPeer(p.leaderID), isLeader: p.isLeader, termSeen: p.termSeen}
 	if p.isLeader {
 		r.ready = p.appliedTerm == p.term
 		r.always = p.onlyVoter()
 		r.alone = p.sole
-		r.lease = lease
+		r.lease = p.lease.expiryIn(p.term)
 	}
 	p.role.Store(r)
-}
-
-// lease is the current lease, if the peer still leads in the term it was given in.
-func (p *peer) lease() time.Time {
-	if r := p.role.Load(); r.isLeader && r.term == p.term {
-		return r.lease
-	}
-	return time.Time{}
 }
 
 // findPeer returns the descriptor of a peer of the group, nil if unknown.
@@ -305,8 +252,10 @@ func (p *peer) findPeer(id uint64) *metapb.Peer {
 	if m := peerByID(p.region.Load(), id); m != nil {
 		return m
 	}
-	return p.contacts[id]
+	return p.members.contacts[id]
 }
+
+func (p *peer) errNotLeader() error { return errNotLeader(p.regionID, p.findPeer(p.leaderID)) }
 
 // self is the descriptor of this peer.
 func (p *peer) self() *metapb.Peer {
@@ -348,9 +297,9 @@ func (l raftLogger) Panicf(f string, v ...any) {
 	panic(fmt.Sprintf("raft of region %d: %s", l.region, fmt.Sprintf(f, v...)))
 }
 
-// isVote tells whether m asks for a vote that the receiver's contact with its leader should prevent.
+// isVote reports whether m asks for a vote that the receiver's contact with its leader should prevent.
 func isVote(m *raftpb.Message) bool {
-	return (m.Type == raftpb.MsgVote || m.Type == raftpb.MsgPreVote) && string(m.Context) != "CampaignTransfer"
+	return asksForVote(m) && string(m.Context) != "CampaignTransfer"
 }
 
 func (p *peer) checkLeader(r *role, at storage.Region, stale bool) error {
@@ -358,7 +307,7 @@ func (p *peer) checkLeader(r *role, at storage.Region, stale bool) error {
 	case !r.isLeader && stale:
 		return errDataIsNotReady(p.regionID, p.id, p.safeTS())
 	case !r.isLeader:
-		if p.hibernates.Load() { // the client may have come because the leader does not respond
+		if p.hibernation.asleep.Load() { // the client may have come because the leader does not respond
 			p.loop.post(func(l *writeLoop) { l.suspectLeader(p) })
 		}
 		return errNotLeader(p.regionID, r.leader)

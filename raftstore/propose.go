@@ -21,8 +21,8 @@ type writer struct {
 	admission *admission
 	health    *health
 	ingester  *ingester
-	// replicatesAtomic is Deps.AtomicWrites.
-	replicatesAtomic func() bool
+	// These are Deps.AtomicWrites and Deps.Handovers.
+	replicatesAtomic, replicatesHandovers func() bool
 }
 
 // proposal is a command on its way through the log.
@@ -182,37 +182,18 @@ func coversEnd(region *metapb.Region, end []byte) bool {
 // propose puts the queued proposals into the log, merging neighbours that are small writes.
 func (p *peer) propose() {
 	p.proposeDelayed()
-	for queue := p.queue; len(queue) > 0; {
-		n := mergeable(queue)
-		if queue[0].kind.isAdmin() {
-			p.delay(queue[0])
-			p.proposeDelayed()
+	for group := p.proposals.nextGroup(); group != nil; group = p.proposals.nextGroup() {
+		if !group[0].kind.isAdmin() {
+			p.proposeEntry(group)
+			continue
+		}
+		if p.proposals.delay(group[0]) {
+			p.acceptsParts.Store(false)
 		} else {
-			p.proposeEntry(queue[:n])
+			group[0].finish(errChangeUnderWay(p.regionID))
 		}
-		queue = queue[n:]
+		p.proposeDelayed()
 	}
-	clear(p.queue)
-	p.queue = p.queue[:0]
-}
-
-// mergeable is how many proposals from the first on go into one entry.
-func mergeable(queue []*proposal) int {
-	first := queue[0]
-	total := len(first.payload)
-	if first.kind != kindWrite || first.alone || total > mergeBytesMax || len(first.after) > 0 {
-		return 1
-	}
-	n := 1
-	for ; n < len(queue); n++ {
-		q := queue[n]
-		total += len(q.payload)
-		if q.kind != kindWrite || q.alone || q.version != first.version || q.wanted != first.wanted ||
-			len(q.payload) > mergeBytesMax || total > entryBytesMax || len(q.after) > 0 {
-			break
-		}
-	}
-	return n
 }
 
 // proposeEntry proposes one entry for the proposals of a group.
@@ -229,21 +210,10 @@ func (p *peer) proposeEntry(group []*proposal) {
 	if len(group) > 1 {
 		payload = merge(group)
 	}
-	p.seq++
-	seal(payload, len(group), p.seq)
+	p.proposals.number(group, p.regionID, p.term)
+	seal(payload, len(group), first.seq)
 	if first.kind == kindPart {
 		setConfVer(payload, p.region.Load().RegionEpoch.ConfVer)
-	}
-	for i, pr := range group {
-		pr.payload = nil // raft has it now
-		pr.term, pr.seq = p.term, p.seq+uint64(i)
-		if pr.order != nil {
-			pr.order.Place(p.regionID, pr.term, pr.seq, pr.version)
-		}
-	}
-	p.seq += uint64(len(group) - 1)
-	if first.kind.isAdmin() {
-		p.lastAdmin = p.seq
 	}
 	var err error
 	if first.change != nil {
@@ -254,18 +224,18 @@ func (p *peer) proposeEntry(group []*proposal) {
 	}
 	if err != nil {
 		if first.change != nil {
-			p.changing = 0
+			p.members.endChange()
 		}
 		finishAll(group, p.dropped(err))
 		return
 	}
-	p.unappended++
+	p.parts.onProposed()
 	for _, pr := range group {
 		if pr.synced != nil {
 			p.expectSync(pr)
 		}
 	}
-	p.proposals = append(p.proposals, group...)
+	p.proposals.track(group)
 	p.store.metrics.proposals[first.kind].Inc()
 	p.store.metrics.group.Observe(float64(len(group)))
 }
@@ -282,25 +252,25 @@ func merge(group []*proposal) []byte {
 	return b
 }
 
-// admit tells why a proposal cannot be made, nil if it can.
+// admit returns why a proposal cannot be made, or nil.
 func (p *peer) admit(pr *proposal) error {
 	region := p.region.Load()
 	switch {
 	case p.stopped || region == nil:
 		return errRegionNotFound(p.regionID)
 	case !p.isLeader:
-		return errNotLeader(p.regionID, p.findPeer(p.leaderID))
+		return p.errNotLeader()
 	case pr.wanted != 0 && pr.wanted != p.term:
 		return errStaleCommand()
 	case pr.version != region.RegionEpoch.Version:
-		return p.epochNotMatch(pr.version)
+		return p.store.regions.epochNotMatch(region, pr.version)
 	case pr.change != nil:
 		return p.admitChange(pr.confVer)
 	}
 	// What decides whether an entry is applied, the epoch and the region's state, changes by other commands than writes. With none of
 	// them between two writes for the same epoch, the later is applied only if the earlier is.
 	for _, o := range pr.after {
-		if !o.Precedes(p.regionID, p.term, pr.version, p.lastAdmin) {
+		if !o.Precedes(p.regionID, p.term, pr.version, p.proposals.adminSeq) {
 			return errStaleCommand()
 		}
 	}
@@ -318,51 +288,6 @@ func (p *peer) dropped(err error) error {
 	return errServerIsBusy("the raft log is behind")
 }
 
-// epochNotMatch is the error for a caller that knows version: with the regions that a split made of what it knew.
-func (p *peer) epochNotMatch(version uint64) error {
-	return p.store.regions.epochNotMatch(p.region.Load(), version)
-}
-
-// claim takes the proposals that entries settle off the list: those in them, which the apply loop will finish, and
-// those that can no longer commit, because an entry of a later term is in their place.
-func (p *peer) claim(entries []raftpb.Entry) []*proposal {
-	if len(p.proposals) == 0 {
-		return nil
-	}
-	last := &entries[len(entries)-1]
-	n := 0
-	for n < len(p.proposals) && p.proposals[n].term < last.Term {
-		n++ // of a former term: in entries, or lost
-	}
-	if n == len(p.proposals) || p.proposals[n].term > last.Term {
-		return p.takeProposals(n)
-	}
-	end := lastSeq(entries)
-	for n < len(p.proposals) && p.proposals[n].term == last.Term && p.proposals[n].seq < end {
-		n++
-	}
-	return p.takeProposals(n)
-}
-
-func (p *peer) takeProposals(n int) []*proposal {
-	taken := p.proposals[:n:n]
-	if p.proposals = p.proposals[n:]; len(p.proposals) == 0 {
-		p.proposals = nil
-	}
-	return taken
-}
-
-// lastSeq is the sequence number after the last proposal of the last entry's term, 0 if there is none.
-func lastSeq(entries []raftpb.Entry) uint64 {
-	term := entries[len(entries)-1].Term
-	for i := len(entries) - 1; i >= 0 && entries[i].Term == term; i-- {
-		if h, ok := entryHeader(&entries[i]); ok {
-			return h.seq + uint64(h.count)
-		}
-	}
-	return 0
-}
-
 // entryHeader reads the header of an entry's payload; false if it has none.
 func entryHeader(e *raftpb.Entry) (header, bool) {
 	payload := e.Data
@@ -375,23 +300,6 @@ func entryHeader(e *raftpb.Entry) (header, bool) {
 	}
 	h, _, err := decodeHeader(payload)
 	return h, err == nil
-}
-
-// tickProposals gives up on proposals of a former term: another leader's log will settle them, but it cannot be heard.
-func (p *peer) tickProposals() {
-	if p.isLeader || len(p.proposals) == 0 {
-		return
-	}
-	if p.orphaned++; p.orphaned > 4*p.store.cfg.ElectionTicks {
-		finishAll(p.proposals, fmt.Errorf("%w: leadership was lost", storage.ErrUndetermined))
-		p.proposals = nil
-	}
-}
-
-func (p *peer) failQueue(err error) {
-	finishAll(p.queue, err)
-	p.queue = nil
-	p.failDelayed(err)
 }
 
 func finishAll(proposals []*proposal, err error) {

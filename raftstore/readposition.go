@@ -68,16 +68,17 @@ func (rr *reader) catchUp(ctx context.Context, p *peer, at *storage.LogPosition)
 	return err == nil
 }
 
-// learnCommit advances a follower's commit index to an entry that its leader has committed, ahead of the message that thrifty.go
-// defers. It returns false unless the follower's log has that entry. By raft's log matching, all entries before it then match too.
-func (p *peer) learnCommit(term, index uint64) bool {
-	st := p.raftState()
-	if st.Commit >= index {
-		return true
+// learnPosition advances a follower's commit index to the entry that a read names, ahead of the message that thrifty.go defers. It
+// fails unless the follower's log has that entry. By raft's log matching, all entries before it then match too.
+func (p *peer) learnPosition(rd *read) error {
+	if st := p.raftState(); st.Commit < rd.index {
+		own, err := p.log.Term(rd.index)
+		if err != nil || own != rd.term || st.Term != rd.term || st.Lead == raft.None || st.Lead == p.id {
+			return errDataIsNotReady(p.regionID, p.id, p.safeTS())
+		}
+		p.step(raftpb.Message{Type: raftpb.MsgHeartbeat, From: st.Lead, To: p.id, Term: rd.term, Commit: rd.index})
 	}
-	if own, err := p.log.Term(index); err != nil || own != term || st.Term != term || st.Lead == raft.None || st.Lead == p.id {
-		return false
-	}
-	p.step(raftpb.Message{Type: raftpb.MsgHeartbeat, From: st.Lead, To: p.id, Term: term, Commit: index})
-	return true
+	p.resolver.learnResolved(rd.index)
+	p.loop.scheduleResolve(p)
+	return nil
 }

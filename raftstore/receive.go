@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
@@ -113,20 +114,11 @@ type recordOrder struct {
 }
 
 func (o *recordOrder) next(cf storage.CF, key []byte) error {
-	if cf < o.cf || (cf == o.cf && o.key != nil && bytes.Compare(key, o.key) <= 0) || !isDataFamily(cf) {
+	if cf < o.cf || (cf == o.cf && o.key != nil && bytes.Compare(key, o.key) <= 0) || !slices.Contains(dataFamilies, cf) {
 		return fmt.Errorf("%w: family %q out of order at key %x", errBadSnapshot, byte(cf), key)
 	}
 	o.cf, o.key = cf, append(o.key[:0], key...)
 	return nil
-}
-
-func isDataFamily(cf storage.CF) bool {
-	for _, f := range dataFamilies {
-		if f == cf {
-			return true
-		}
-	}
-	return false
 }
 
 // eachRecord calls fn for the records of a chunk. Its slices share the chunk's memory.
@@ -155,13 +147,14 @@ func (l *writeLoop) onSnapshot(msg *raft_serverpb.RaftMessage, in *receivedSnaps
 	if p == nil {
 		p = l.createFor(msg)
 	}
-	if p == nil || p.stopped || p.id != msg.ToPeer.Id || p.inbound != nil || p.applying != nil || l.store.regions.get(p.regionID) != p ||
+	if p == nil || p.stopped || p.id != msg.ToPeer.Id || p.snapshots.receiving() || l.store.regions.get(p.regionID) != p ||
 		!l.mayLoseLog(p) || !l.store.regions.reserve(in.region) {
 		l.batch.DropChunks(in.receipt)
 		return
 	}
-	p.inbound = in
-	p.note(msg.FromPeer)
+	p.snapshots.receive(in)
+	p.election.onContact()
+	p.members.onMessage(p.region.Load(), msg.FromPeer, l.now)
 	p.step(fromWire(msg.Message))
 	l.touch(p)
 }
@@ -171,17 +164,16 @@ func (l *writeLoop) onSnapshot(msg *raft_serverpb.RaftMessage, in *receivedSnaps
 // the region is not durable: after a crash it would be applied again, over the snapshot's data. The snapshot is refused then, and will
 // be sent again.
 func (l *writeLoop) mayLoseLog(p *peer) bool {
-	if p.handed > p.appliedIndex {
+	if p.resolver.handed > p.appliedIndex {
 		return false
 	}
-	if p.splitIndex == 0 {
+	if p.snapshots.splitIndex == 0 {
 		return true
 	}
 	raw, err := l.store.data.GetDurable(cfLocal, appliedKey(p.regionID))
 	if err == nil && raw != nil {
 		var at applied
-		if at, err = decodeApplied(raw); err == nil && at.index >= p.splitIndex {
-			p.splitIndex = 0
+		if at, err = decodeApplied(raw); err == nil && p.snapshots.onDurable(at.index) {
 			return true
 		}
 	}
@@ -191,31 +183,23 @@ func (l *writeLoop) mayLoseLog(p *peer) bool {
 	return false
 }
 
-// dropInbound forgets a snapshot that raft did not accept: the region is as far already.
-func (l *writeLoop) dropInbound(p *peer) {
-	l.store.regions.release(p.regionID, p.region.Load())
-	l.batch.DropChunks(p.inbound.receipt)
-	p.inbound = nil
-}
-
 // acceptSnapshot makes the log start behind the snapshot, with the mark that the data is to follow.
 func (l *writeLoop) acceptSnapshot(p *peer, snap *raftpb.Snapshot) error {
-	in := p.inbound
-	if in == nil || in.at.index != snap.Metadata.Index {
+	in := p.snapshots.accept(snap.Metadata.Index)
+	if in == nil {
 		return fmt.Errorf("region %d: snapshot at %d was not received", p.regionID, snap.Metadata.Index)
 	}
 	raw, err := mark{state: markApplying, receipt: in.receipt, at: in.at, region: in.region}.encode()
 	if err != nil {
 		return err
 	}
-	if err := p.resetResolver(in.at); err != nil {
+	p.releaseResponses()
+	if err := p.resolver.reset(p.regionID, in.at); err != nil {
 		return err
 	}
 	p.log.Reset(l.batch, in.at.index, in.at.term)
 	l.batch.SetMark(p.regionID, raw)
-	finishAll(p.proposals, fmt.Errorf("%w: a snapshot may contain it", storage.ErrUndetermined))
-	p.proposals = nil
-	p.inbound, p.applying = nil, in.region
+	p.proposals.failInLog(fmt.Errorf("%w: a snapshot may contain it", storage.ErrUndetermined))
 	p.hold(applyTask{p: p, snapshot: in})
 	return nil
 }
@@ -260,10 +244,10 @@ func (l *applyLoop) resume(a *applier, in *receivedSnapshot) error {
 	}
 	a.at, a.current, a.barred = in.at, in.region, 0
 	a.p.born.Store(in.at.index)
-	a.p.barrier.Store(0)
+	a.p.lineage.reset(l.store.clock.Now())
+	a.p.merge.publish(nil, 0)
 	if a.prepared != nil { // the merge was taken back: see describe
 		a.prepared = nil
-		a.p.merge.Store(nil)
 		l.store.merger.wakeTarget(a.p.regionID)
 	}
 	p := a.p

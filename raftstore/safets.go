@@ -72,7 +72,7 @@ func (rt *router) AdvanceSafeTS(region, index, ts uint64) {
 func (rt *router) LeastSafeTS(start, end []byte) uint64 {
 	least := uint64(math.MaxUint64)
 	for _, p := range rt.regions.all() {
-		if ts := p.safeTS(); ts > 0 && ts < least && !p.hibernates.Load() && overlap(p.region.Load(), start, end) {
+		if ts := p.safeTS(); ts > 0 && ts < least && !p.hibernation.asleep.Load() && overlap(p.region.Load(), start, end) {
 			least = ts
 		}
 	}

@@ -47,12 +47,12 @@ func (s *Store) Salvage(region *metapb.Region, parts []*metapb.Region, lost []ui
 		return
 	}
 	p.loop.post(func(l *writeLoop) {
-		if p.stopped || p.applying != nil || p.region.Load() != region || !p.isSoleSurvivor(lost) || p.hasUnapplied() {
+		if p.stopped || p.snapshots.applying != nil || p.region.Load() != region || !p.isSoleSurvivor(lost) || p.hasUnapplied() {
 			return
 		}
 		s.log.Warn("unsafe recovery: replacing an outdated replica by regions for the keys that no other store has",
 			"region", region.Id, "parts", len(parts), "applied", p.appliedIndex)
-		l.retire(p, fmt.Errorf("%w: the peer was removed", storage.ErrUndetermined))
+		l.retire(p, errPeerRemoved)
 		m := mark{state: markTombstone, peerID: p.id, confVer: region.RegionEpoch.ConfVer}
 		p.toApply(applyTask{p: p, destroy: &destruction{mark: m, parts: parts}})
 	})

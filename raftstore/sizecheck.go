@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"errors"
+	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 
@@ -17,6 +18,60 @@ const reportedChange = 4 << 20
 // autoSplitMax bounds the parts of one split by size; what is still too large is split again.
 const autoSplitMax = 16
 
+// shrinkChecks is how many placement intervals the engine gets to free a deleted range.
+const shrinkChecks = 3
+
+// regionSize is the estimated size of a region, and decides when it is checked for a split. It is safe for concurrent use.
+//
+//	onWrite, invalidate -> due --beginCheck--> checking --set, endCheck--> current
+//
+// Invariant: at most one check is queued or running. Two would both split at keys that are chosen for one.
+type regionSize struct {
+	bytes, keys atomic.Uint64 // the last estimate; 0: unknown
+	written     atomic.Uint64 // bytes applied since the last check began
+	rechecks    atomic.Int32  // the checks that are still due because a range was deleted
+	checking    atomic.Bool
+}
+
+func (s *regionSize) onWrite(bytes uint64) { s.written.Add(bytes) }
+func (s *regionSize) onDeleteRange()       { s.rechecks.Store(shrinkChecks) }
+
+// invalidate makes a check due.
+func (s *regionSize) invalidate(cfg *Config) { s.written.Store(cfg.MaxBytes) }
+
+// recheck reports whether a check has become due because of a deleted range.
+func (s *regionSize) recheck(cfg *Config) bool {
+	n := s.rechecks.Load()
+	due := n > 0 && s.rechecks.CompareAndSwap(n, n-1)
+	if due {
+		s.invalidate(cfg)
+	}
+	return due
+}
+
+// beginCheck returns false unless a check is due and none is under way.
+func (s *regionSize) beginCheck(cfg *Config) bool {
+	if s.written.Load() < cfg.SplitBytes/8 || !s.checking.CompareAndSwap(false, true) {
+		return false
+	}
+	s.written.Store(0)
+	return true
+}
+
+func (s *regionSize) endCheck() { s.checking.Store(false) }
+
+// set stores an estimate, and returns by how much it has changed.
+func (s *regionSize) set(bytes uint64) (change uint64) {
+	old := s.bytes.Swap(max(bytes, 1))
+	s.keys.Store(bytes / bytesPerKey)
+	return max(old, bytes) - min(old, bytes)
+}
+
+func (s *regionSize) onMerge(source *regionSize) {
+	s.bytes.Add(source.bytes.Load())
+	s.keys.Add(source.keys.Load())
+}
+
 // checkSize estimates the size of a region led here and splits it when it has grown too large.
 func (sp *splitter) checkSize(p *peer) {
 	region, r := p.region.Load(), p.role.Load()
@@ -28,9 +83,7 @@ func (sp *splitter) checkSize(p *peer) {
 		sp.log.Warn("cannot determine the size of a region", "region", region.Id, "err", err)
 		return
 	}
-	old := p.size.Swap(max(size, 1)) // 0 means that the size is unknown
-	p.keys.Store(size / bytesPerKey)
-	if max(old, size)-min(old, size) >= reportedChange { // as after a split, which the placement driver may be waiting for
+	if p.size.set(size) >= reportedChange { // as after a split, which the placement driver may be waiting for
 		reportAll([]*peer{p})
 	}
 	if size <= sp.cfg.MaxBytes {
@@ -71,30 +124,23 @@ func (sp *splitter) splitEvenly(p *peer, region *metapb.Region, r *role, cf stor
 	return err
 }
 
-// checkSizes looks at the regions that have grown since they were looked at.
+// checkSizes starts the checks that are due.
 func (sp *splitter) checkSizes(peers []*peer) {
 	for _, p := range peers {
-		if p.written.Load() >= sp.cfg.SplitBytes/8 && p.role.Load().isLeader && p.sizing.CompareAndSwap(false, true) {
-			p.written.Store(0)
+		if p.role.Load().isLeader && p.size.beginCheck(sp.cfg) {
 			sp.sup.enqueue(func() {
-				defer p.sizing.Store(false)
+				defer p.size.endCheck()
 				sp.checkSize(p)
 			})
 		}
 	}
 }
 
-// shrinkLooks is how many placement intervals the engine gets to free a deleted range.
-const shrinkLooks = 3
-
-// lookAtShrunk has the sizes of regions looked at in which a range was deleted.
-func (sp *splitter) lookAtShrunk(peers []*peer) {
+// recheckSizes makes checks due for the regions in which a range was deleted.
+func (sp *splitter) recheckSizes(peers []*peer) {
 	found := false
 	for _, p := range peers {
-		if n := p.shrunk.Load(); n > 0 && p.shrunk.CompareAndSwap(n, n-1) {
-			found = true
-			p.written.Store(sp.cfg.MaxBytes)
-		}
+		found = p.size.recheck(sp.cfg) || found
 	}
 	if found { // what is in memory only is not freed
 		if err := sp.data.AsyncFlush(); err != nil {

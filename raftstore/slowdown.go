@@ -17,18 +17,17 @@ type pace struct {
 	skipped int // since then
 }
 
-// takesTick is called at each tick of the loop, and reports whether the peer takes it.
-func (p *peer) takesTick() bool {
-	stride := p.loop.slowdown
-	if p.isLeader {
+// takesTick is called at each tick of the loop, and reports whether the peer of a region takes it.
+func (p *pace) takesTick(region uint64, stride int, leads bool) bool {
+	if leads {
 		stride = min(stride, leaderSlowdownMax)
 	}
-	if p.pace.skipped++; p.pace.skipped < stride {
+	if p.skipped++; p.skipped < stride {
 		return false
 	}
-	p.pace.skipped = 0
-	if stride != p.pace.stride { // spreads the regions over the ticks
-		p.pace = pace{stride: stride, skipped: int(p.regionID % uint64(stride))}
+	p.skipped = 0
+	if stride != p.stride { // spreads the regions over the ticks
+		*p = pace{stride: stride, skipped: int(region % uint64(stride))}
 	}
 	return true
 }

@@ -38,19 +38,9 @@ type snapshotter struct {
 	sending  chan struct{} // semaphore with one slot for each outgoing snapshot
 }
 
-// outboundSnapshot is a view of the store that raft wants sent.
-type outboundSnapshot struct {
-	view   *engine.Snapshot
-	region *metapb.Region
-	index  uint64
-}
-
-// outboundMax bounds the views that a peer holds.
-const outboundMax = 4
-
 // makeSnapshot answers raft: what is applied now. The view is kept until raft sends the message, in the same round.
 func (p *peer) makeSnapshot() (raftpb.Snapshot, error) {
-	if p.stopped || p.diverged.Load() && !p.onlyVoter() || len(p.outbound) >= outboundMax {
+	if p.stopped || p.diverged.Load() && !p.onlyVoter() || len(p.snapshots.outbound) >= outboundMax {
 		return raftpb.Snapshot{}, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	view := p.store.data.NewSnapshot()
@@ -82,36 +72,16 @@ func (p *peer) describe(view *engine.Snapshot) (raftpb.Snapshot, error) {
 	if err != nil {
 		return raftpb.Snapshot{}, err
 	}
-	p.outbound = append(p.outbound, &outboundSnapshot{view, region, at.index})
+	p.snapshots.addOutbound(&outboundSnapshot{view, region, at.index})
 	return raftpb.Snapshot{Data: data, Metadata: raftpb.SnapshotMetadata{
 		Index: at.index, Term: at.term, ConfState: confState(region),
 	}}, nil
 }
 
-// takeOutbound returns the view made for the snapshot at index.
-func (p *peer) takeOutbound(index uint64) *outboundSnapshot {
-	for i, o := range p.outbound {
-		if o.index == index {
-			p.outbound = append(p.outbound[:i:i], p.outbound[i+1:]...)
-			return o
-		}
-	}
-	return nil
-}
-
-func (l *writeLoop) dropOutbound(p *peer) {
-	for _, o := range p.outbound {
-		if err := o.view.Close(); err != nil {
-			l.store.log.Warn("closing a snapshot", "err", err)
-		}
-	}
-	p.outbound = nil
-}
-
 // sendSnapshot has a snapshot streamed, or tells raft that it failed when too many are under way.
 func (p *peer) sendSnapshot(m *raftpb.Message, msg *raft_serverpb.RaftMessage) {
 	s, to := p.store, m.To
-	o := p.takeOutbound(m.Snapshot.Metadata.Index)
+	o := p.snapshots.takeOutbound(m.Snapshot.Metadata.Index)
 	if o == nil {
 		p.reportSnapshot(to, false)
 		return
@@ -119,9 +89,7 @@ func (p *peer) sendSnapshot(m *raftpb.Message, msg *raft_serverpb.RaftMessage) {
 	select {
 	case s.snapshotter.sending <- struct{}{}:
 	default:
-		if err := o.view.Close(); err != nil {
-			s.log.Warn("closing a snapshot", "err", err)
-		}
+		o.close(s.log)
 		p.reportSnapshot(to, false)
 		return
 	}

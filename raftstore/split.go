@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
@@ -14,8 +15,7 @@ import (
 	"github.com/scree-db/scree/storage/engine"
 )
 
-// splitter estimates region sizes, chooses split keys and proposes splits. It is safe for concurrent use; peer.sizing allows
-// one size check per region at a time.
+// splitter estimates region sizes, chooses split keys and proposes splits. It is safe for concurrent use.
 type splitter struct {
 	cfg       *Config
 	log       *slog.Logger
@@ -24,7 +24,6 @@ type splitter struct {
 	observer  Observer
 	sup       *supervisor
 	router    *router
-	leaders   *leaderNotifier
 }
 
 // askSplitMax is how many ids the placement driver gives at once.
@@ -67,11 +66,9 @@ func (sp *splitter) SplitRegion(ctx context.Context, at storage.Region, encodedK
 	return pr.result, nil
 }
 
-// proposeSplit tells the observer before, as the new regions may get their first leaders elsewhere, and after.
+// proposeSplit has the observer hand over to the regions of the split.
 func (sp *splitter) proposeSplit(ctx context.Context, p *peer, region *metapb.Region, pr *proposal) error {
-	term := p.role.Load().term
-	sp.observer.BeforeTransfer(region, term)
-	defer func() { sp.leaders.notifyLeader(p.region.Load(), term) }()
+	defer sp.sup.goRun(sp.observer.HandOver(region.Id, p.role.Load().term))
 	return sp.router.propose(ctx, p, pr)
 }
 
@@ -148,8 +145,9 @@ func (l *applyLoop) applySplit(a *applier, term uint64, body []byte) (regions []
 	}
 	l.batch.Apply(cut)
 	l.remapped = len(cut) > 0
+	state, brokenAt := l.succeedInEpoch(a, parent, nil, nil)
 	for _, child := range regions {
-		if err := l.createChild(a, child); err != nil {
+		if err := l.createChild(a, child, state, brokenAt); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -177,8 +175,9 @@ func childRegion(parent *metapb.Region, part splitPart) *metapb.Region {
 	return child
 }
 
-// createChild puts a new region into the batch and its peer among those to be made.
-func (l *applyLoop) createChild(a *applier, child *metapb.Region) error {
+// createChild puts a new region into the batch and its peer among those to be made. Its first leader gets the state
+// that the parent has handed over.
+func (l *applyLoop) createChild(a *applier, child *metapb.Region, state []byte, brokenAt time.Time) error {
 	start := initialApplied
 	if err := putRegion(l.batch, child, start); err != nil {
 		return err
@@ -186,10 +185,29 @@ func (l *applyLoop) createChild(a *applier, child *metapb.Region) error {
 	p := l.store.newPeer(child.Id, peerOnStore(child, l.store.cfg.StoreID).Id)
 	p.at, p.current = start, child
 	p.inheritDivergence(a.p)
-	p.tenure.termSeen = a.p.role.Load().termSeen
-	p.mergedAt.Store(a.p.mergedAt.Load())
+	p.lineage.begin(brokenAt, time.Time{})
+	p.lineage.set(p.leadership(), state)
 	p.applied.Store(start.index)
 	p.safe.ts = a.p.safeTS() // what is committed there at or below it was so in the parent
 	l.created = append(l.created, &createdPeer{p: p, region: child, campaign: a.p.role.Load().isLeader || len(child.Peers) == 1})
 	return nil
+}
+
+// handleOperator splits a region at the given keys, or in the middle.
+func (sp *splitter) handleOperator(p *peer, region *metapb.Region, order *pdpb.SplitRegion) {
+	r := p.role.Load()
+	sp.sup.enqueue(func() {
+		var err error
+		if order.Policy == pdpb.CheckPolicy_USEKEY {
+			_, err = sp.SplitRegion(sp.sup.ctx, storage.Region{ID: region.Id, Epoch: region.RegionEpoch}, order.Keys)
+		} else {
+			var largest storage.CF
+			if _, largest, err = sp.regionBytes(region); err == nil {
+				err = sp.splitEvenly(p, region, r, largest, 2)
+			}
+		}
+		if err != nil && sp.sup.ctx.Err() == nil {
+			sp.log.Warn("cannot split region as ordered", "region", region.Id, "err", err)
+		}
+	})
 }

@@ -91,7 +91,7 @@ func (s *Store) Stats() StoreStats {
 		st.RegionCount++
 		if p.role.Load().isLeader {
 			st.LeaderCount++
-			st.Bytes += p.size.Load()
+			st.Bytes += p.size.bytes.Load()
 		}
 	}
 	return st
@@ -100,9 +100,9 @@ func (s *Store) Stats() StoreStats {
 func (p *peer) status() RegionStatus {
 	r := p.role.Load()
 	return RegionStatus{
-		Region: p.region.Load(), PeerID: p.id, IsLeader: r.isLeader, Hibernates: p.hibernates.Load(), Leader: r.leader, Term: r.term,
+		Region: p.region.Load(), PeerID: p.id, IsLeader: r.isLeader, Leader: r.leader, Term: r.term,
 		AppliedIndex: p.applied.Load(), FirstIndex: p.logStart.Load() + 1, LastIndex: p.logEnd.Load(),
-		SafeTS:          p.safeTS(),
-		ApproximateSize: p.size.Load(), ApproximateKeys: p.keys.Load(),
+		SafeTS: p.safeTS(), Hibernates: p.hibernation.asleep.Load(),
+		ApproximateSize: p.size.bytes.Load(), ApproximateKeys: p.size.keys.Load(),
 	}
 }

@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"context"
-	"io"
 	"log/slog"
 	"testing"
 
@@ -27,6 +26,26 @@ type sent struct {
 
 func (s *sent) Send(msg *raft_serverpb.RaftMessage) { s.msgs = append(s.msgs, msg) }
 
+// startStepped starts a store without goroutines until the test ends. It is bootstrapped with region, unless that is nil.
+func startStepped(t *testing.T, cfg Config, deps Deps, region *metapb.Region) (*Store, *Stepper) {
+	d := openDisk(t, vfs.NewMem())
+	deps.Data, deps.Log, deps.Tasks, deps.Logger = d.data, d.log, atOnce{}, slog.New(slog.DiscardHandler)
+	s, err := Open(cfg, deps)
+	require.NoError(t, err)
+	s.openedAt = s.openedAt.Add(-s.cfg.leaseDuration()) // or it would not vote yet
+	if region != nil {
+		require.NoError(t, s.Bootstrap(region))
+	}
+	st, err := s.StartStepped()
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		require.NoError(t, st.Stop())
+		d.close(t)
+	})
+	runAll(t, st)
+	return s, st
+}
+
 // runAll takes steps until none is due.
 func runAll(t *testing.T, st *Stepper) {
 	for due := st.Due(nil); len(due) > 0; due = st.Due(nil) {
@@ -36,13 +55,8 @@ func runAll(t *testing.T, st *Stepper) {
 
 // A split may put a voter on a store that has no data of it yet. When its leader is gone, the others need its vote.
 func TestPeerWithoutDataVotes(t *testing.T) {
-	d := openDisk(t, vfs.NewMem())
-	defer d.close(t)
 	out := &sent{}
-	s, err := Open(Config{StoreID: 1}, Deps{Data: d.data, Log: d.log, Transport: out, Tasks: atOnce{}, Logger: slog.New(slog.NewTextHandler(io.Discard, nil))})
-	require.NoError(t, err)
-	st, err := s.StartStepped()
-	require.NoError(t, err)
+	s, st := startStepped(t, Config{StoreID: 1}, Deps{Transport: out}, nil)
 	hear := func(from uint64, m eraftpb.MessageType, term uint64) {
 		s.Receive(&raft_serverpb.RaftMessage{
 			RegionId: 1, FromPeer: &metapb.Peer{Id: from, StoreId: from}, ToPeer: &metapb.Peer{Id: 11, StoreId: 1},
@@ -53,7 +67,6 @@ func TestPeerWithoutDataVotes(t *testing.T) {
 	}
 	answer := func() eraftpb.MessageType { return out.msgs[len(out.msgs)-1].Message.MsgType }
 
-	s.openedAt = s.openedAt.Add(-s.cfg.leaseDuration()) // else it may have promised something
 	hear(2, eraftpb.MessageType_MsgHeartbeat, 6)
 	hear(3, eraftpb.MessageType_MsgRequestPreVote, 7)
 	require.Equal(t, eraftpb.MessageType_MsgHeartbeatResponse, answer(), "the leader has been heard of")
@@ -63,23 +76,15 @@ func TestPeerWithoutDataVotes(t *testing.T) {
 	}
 	hear(3, eraftpb.MessageType_MsgRequestPreVote, 7)
 	require.Equal(t, eraftpb.MessageType_MsgRequestPreVoteResponse, answer())
-	require.NoError(t, st.Stop())
 }
 
 // A learner that was removed while it was away asks the others, which know it, and is told.
 func TestSilentLearnerAsks(t *testing.T) {
-	d := openDisk(t, vfs.NewMem())
-	defer d.close(t)
-	out := &sent{}
-	s, err := Open(Config{StoreID: 1}, Deps{Data: d.data, Log: d.log, Transport: out, Tasks: atOnce{}, Logger: slog.New(slog.NewTextHandler(io.Discard, nil))})
-	require.NoError(t, err)
 	region := testRegion()
 	region.Peers[0].Role = metapb.PeerRole_Learner
 	region.Peers = append(region.Peers, &metapb.Peer{Id: 3, StoreId: 3})
-	require.NoError(t, s.Bootstrap(region))
-	st, err := s.StartStepped()
-	require.NoError(t, err)
-	runAll(t, st)
+	out := &sent{}
+	s, st := startStepped(t, Config{StoreID: 1}, Deps{Transport: out}, region)
 	for range askElections * s.cfg.ElectionTicks {
 		require.Empty(t, out.msgs)
 		st.Tick()
@@ -94,23 +99,15 @@ func TestSilentLearnerAsks(t *testing.T) {
 	})
 	runAll(t, st)
 	require.Empty(t, s.Regions())
-	require.NoError(t, st.Stop())
 }
 
 // A peer that is removed while its last change waits for the disk goes once that is durable, also if the store has nothing else to do.
 func TestRemovedWhileTasksAreHeld(t *testing.T) {
-	d := openDisk(t, vfs.NewMem())
-	defer d.close(t)
-	s, err := Open(Config{StoreID: 1}, Deps{Data: d.data, Log: d.log, Transport: noTransport{}, Tasks: atOnce{}, Logger: slog.New(slog.NewTextHandler(io.Discard, nil))})
-	require.NoError(t, err)
-	require.NoError(t, s.Bootstrap(testRegion()))
-	st, err := s.StartStepped()
-	require.NoError(t, err)
-	runAll(t, st)
+	s, st := startStepped(t, Config{StoreID: 1}, Deps{Transport: noTransport{}}, testRegion())
 	p, l := s.regions.get(1), s.loopOf(1)
 	l.post(func(l *writeLoop) {
 		p.log.RequireSync(l.batch)
-		p.hold(applyTask{p: p, adopt: true})
+		p.hold(applyTask{p: p})
 		l.touch(p)
 	})
 	require.NoError(t, st.Do(Step{Kind: WriteStep, Loop: int(1 % len(s.writeLoops))}))
@@ -118,24 +115,15 @@ func TestRemovedWhileTasksAreHeld(t *testing.T) {
 	l.post(func(l *writeLoop) { l.destroy(p, 2) })
 	runAll(t, st)
 	require.Empty(t, l.peers)
-	require.NoError(t, st.Stop())
 }
 
 // An apply task that pauses, as for an ingestion, reports its progress to the peer before raft hears of it. The log must keep those
 // entries, because raft reads them when it starts an election.
 func TestLogKeepsWhatRaftHasNotApplied(t *testing.T) {
-	d, out := openDisk(t, vfs.NewMem()), &sent{}
-	defer d.close(t)
-	s, err := Open(Config{StoreID: 1, LogKeepBytes: 1}, Deps{
-		Data: d.data, Log: d.log, Transport: out, Tasks: atOnce{}, Logger: slog.New(slog.DiscardHandler),
-	})
-	require.NoError(t, err)
 	region, leader := testRegion(), &metapb.Peer{Id: 3, StoreId: 3}
 	region.Peers = append(region.Peers, leader)
-	require.NoError(t, s.Bootstrap(region))
-	st, err := s.StartStepped()
-	require.NoError(t, err)
-	runAll(t, st)
+	out := &sent{}
+	s, st := startStepped(t, Config{StoreID: 1, LogKeepBytes: 1}, Deps{Transport: out}, region)
 	const term, index = initialTerm + 1, initialIndex + 1
 	p := s.regions.get(region.Id)
 	hear := func(m *eraftpb.Message) {
@@ -159,5 +147,4 @@ func TestLogKeepsWhatRaftHasNotApplied(t *testing.T) {
 	hear(&eraftpb.Message{MsgType: eraftpb.MessageType_MsgTimeoutNow})
 	runAll(t, st)
 	require.Equal(t, eraftpb.MessageType_MsgRequestVote, out.msgs[len(out.msgs)-1].Message.MsgType)
-	require.NoError(t, st.Stop())
 }

@@ -109,16 +109,16 @@ func assemble(config Config, d Deps) *Store {
 	s.reader = &reader{cfg: cfg, clock: d.Clock, data: d.Data, sup: s.sup, router: s.router}
 	s.writer = &writer{
 		cfg: cfg, sup: s.sup, router: s.router, admission: s.admission, health: s.health, ingester: s.ingester,
-		replicatesAtomic: d.AtomicWrites,
+		replicatesAtomic: d.AtomicWrites, replicatesHandovers: d.Handovers,
 	}
 	s.snapshotter = &snapshotter{cfg: cfg, raftLog: d.Log, sup: s.sup, router: s.router, sending: make(chan struct{}, snapshotsOut)}
 	s.splitter = &splitter{
 		cfg: cfg, log: log, data: d.Data, placement: d.Placement, observer: d.Observer,
-		sup: s.sup, router: s.router, leaders: s.leaders,
+		sup: s.sup, router: s.router,
 	}
 	s.merger = &merger{
 		cfg: cfg, log: log, data: d.Data, observer: d.Observer,
-		sup: s.sup, router: s.router, leaders: s.leaders, disk: s.disk,
+		sup: s.sup, router: s.router, disk: s.disk,
 	}
 	s.checker = &checker{
 		log: log, sup: s.sup, router: s.router, reader: s.reader, repairs: s.repairs,
@@ -236,7 +236,7 @@ func (s *Store) Stop() error {
 	s.sup.wg.Wait()
 	for _, l := range s.writeLoops {
 		for _, p := range l.peers {
-			l.dropOutbound(p)
+			p.snapshots.closeOutbound(s.log)
 		}
 	}
 	return errors.Join(s.sup.failure(), s.closeBatches(), s.checkpoints.close())

@@ -134,3 +134,18 @@ func (sv *supervisor) failure() error {
 func (sv *supervisor) stoppedError() error {
 	return errors.Join(fmt.Errorf("%w: %w", storage.ErrUndetermined, ErrStopped), sv.failure())
 }
+
+// awaitResult waits for the result of a request to a write loop, which delivers none once it has stopped.
+func (sv *supervisor) awaitResult(ctx context.Context, done <-chan error) error {
+	if sv.yieldUntilReady(ctx, done) {
+		return <-done
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-sv.stopping:
+		return ErrStopped
+	}
+}

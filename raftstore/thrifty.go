@@ -27,54 +27,82 @@ type follower struct {
 	room       raftpb.Message // for deferred
 }
 
-// leaderState is the replication state of a leader in one term. The write loop owns it.
-type leaderState struct {
-	followers      map[uint64]*follower // by peer ID
-	lastCheckpoint uint64               // index of the last committed checkpoint
-	acknowledged   uint64               // the greatest index that a follower has acknowledged
-	syncReports    []syncReport         // in log order
-	atomicLeader
+// followerSet is a leader's replication state in one term, in addition to raft's progress. The write loop owns it.
+//
+// Invariants:
+//   - A follower has at most one deferred append, and the next append supersedes it.
+//   - No append is deferred while the follower lacks the commit index of an admin command, a checkpoint or one of its reads.
+type followerSet struct {
+	byID           map[uint64]*follower
+	lastCheckpoint uint64       // index of the last committed checkpoint
+	acknowledged   uint64       // the greatest index that a follower has acknowledged
+	syncReports    []syncReport // in log order; see followerack.go
 }
 
-func (p *peer) follower(id uint64) *follower {
-	f := p.followers[id]
+func (s *followerSet) reset()                    { *s = followerSet{} }
+func (s *followerSet) onCheckpoint(index uint64) { s.lastCheckpoint = index }
+
+func (s *followerSet) get(id uint64) *follower {
+	f := s.byID[id]
 	if f == nil {
-		if p.followers == nil {
-			p.followers = map[uint64]*follower{}
+		if s.byID == nil {
+			s.byID = map[uint64]*follower{}
 		}
 		f = new(follower)
-		p.followers[id] = f
+		s.byID[id] = f
 	}
 	return f
 }
 
+func (s *followerSet) onReadIndex(id, index uint64) {
+	f := s.get(id)
+	f.readIndex = max(f.readIndex, index)
+}
+
+// onAppend reports whether it has deferred an outgoing append.
+func (s *followerSet) onAppend(m *raftpb.Message, deferrable bool, adminIndex uint64) (deferred bool) {
+	f := s.get(m.To)
+	if deferrable && m.Commit > f.commitSent && f.commitSent >= max(adminIndex, s.lastCheckpoint, f.readIndex) {
+		f.room, f.deferred = *m, &f.room
+		return true
+	}
+	f.commitSent, f.deferred = m.Commit, nil
+	return false
+}
+
+// takeDeferred returns the append that is deferred for a peer, or nil. The caller sends it.
+func (s *followerSet) takeDeferred(id uint64) (m *raftpb.Message) {
+	if f := s.byID[id]; f != nil && f.deferred != nil {
+		m, f.commitSent, f.deferred = f.deferred, f.deferred.Commit, nil
+	}
+	return m
+}
+
+// onAcknowledged reports whether this is the first acknowledgement of an entry.
+func (s *followerSet) onAcknowledged(index uint64) (first bool) {
+	first, s.acknowledged = index > s.acknowledged, max(index, s.acknowledged)
+	return first
+}
+
 // deferCommit reports whether m only announces a commit index and has been held back. It is called for each outgoing message.
 func (p *peer) deferCommit(m *raftpb.Message) bool {
-	if !p.isLeader || m.Type != raftpb.MsgApp && m.Type != raftpb.MsgReadIndexResp {
-		return false
-	}
-	f := p.follower(m.To)
 	switch {
+	case !p.isLeader:
 	case m.Type == raftpb.MsgReadIndexResp:
-		f.readIndex = max(f.readIndex, m.Index)
-		p.sendDeferred(f)
-		if p.lastLinked > p.recorded {
+		p.followers.onReadIndex(m.To, m.Index)
+		p.sendDeferred(m.To)
+		if p.parts.lastLinked > p.resolver.recorded {
 			p.loop.announceParts()
 		}
-	case len(m.Entries) == 0 && m.Commit > f.commitSent && p.adminCommandsApplied() &&
-		f.commitSent >= max(p.reshaped, p.lastCheckpoint, f.readIndex):
-		f.room, f.deferred = *m, &f.room
-		p.loop.defersParts = p.loop.defersParts || p.lastLinked > p.recorded
+	case m.Type == raftpb.MsgApp && p.followers.onAppend(m, len(m.Entries) == 0 && p.adminCommandsApplied(), p.proposals.adminIndex):
+		p.loop.defersParts = p.loop.defersParts || p.parts.lastLinked > p.resolver.recorded
 		return true
-	default:
-		f.commitSent, f.deferred = m.Commit, nil
 	}
 	return false
 }
 
-func (p *peer) sendDeferred(f *follower) {
-	if m := f.deferred; m != nil {
-		f.commitSent, f.deferred = m.Commit, nil
+func (p *peer) sendDeferred(to uint64) {
+	if m := p.followers.takeDeferred(to); m != nil {
 		p.transmit(m)
 	}
 }
@@ -82,9 +110,7 @@ func (p *peer) sendDeferred(f *follower) {
 // sendDeferredCommits sends the commit indexes that no append has carried since the last tick.
 func (p *peer) sendDeferredCommits() {
 	for _, m := range p.descriptor().GetPeers() { // in a deterministic order
-		if f := p.followers[m.Id]; f != nil {
-			p.sendDeferred(f)
-		}
+		p.sendDeferred(m.Id)
 	}
 }
 
@@ -95,7 +121,7 @@ func (l *writeLoop) announceParts() {
 	}
 	l.defersParts = false
 	for _, p := range l.active {
-		if p.lastLinked > p.recorded {
+		if p.parts.lastLinked > p.resolver.recorded {
 			p.sendDeferredCommits()
 		}
 	}
@@ -103,12 +129,12 @@ func (l *writeLoop) announceParts() {
 
 // announceCheckpoints has followers learn at once of checkpoints among committed entries, because a consistency check waits.
 func (p *peer) announceCheckpoints(committed []raftpb.Entry) {
-	if len(p.followers) == 0 {
+	if len(p.followers.byID) == 0 {
 		return
 	}
 	for i := range committed {
 		if h, ok := entryHeader(&committed[i]); ok && h.isCheckpoint() {
-			p.lastCheckpoint = committed[i].Index
+			p.followers.onCheckpoint(committed[i].Index)
 			p.sendDeferredCommits()
 		}
 	}
@@ -116,8 +142,7 @@ func (p *peer) announceCheckpoints(committed []raftpb.Entry) {
 
 // noteAcknowledgement ranks the sender's store first if m is the first acknowledgement of an entry.
 func (p *peer) noteAcknowledgement(from *metapb.Peer, m *raftpb.Message) {
-	if p.isLeader && m.Type == raftpb.MsgAppResp && !m.Reject && m.Term == p.term && m.Index > p.acknowledged {
-		p.acknowledged = m.Index
+	if p.isLeader && m.Type == raftpb.MsgAppResp && !m.Reject && m.Term == p.term && p.followers.onAcknowledged(m.Index) {
 		p.loop.acknowledgements++
 		p.loop.lastFirst[from.StoreId] = p.loop.acknowledgements
 	}
@@ -129,7 +154,7 @@ func (p *peer) mayDelay(m *raftpb.Message, to *metapb.Peer) bool {
 	if m.Type != raftpb.MsgApp || len(m.Entries) == 0 || !hasThreeVoters(p.descriptor()) {
 		return false
 	}
-	if slices.ContainsFunc(p.syncReports, func(r syncReport) bool { return r.follower == m.To }) { // a client waits for it
+	if slices.ContainsFunc(p.followers.syncReports, func(r syncReport) bool { return r.follower == m.To }) { // a client waits for it
 		return false
 	}
 	overtaken := false

@@ -3,10 +3,8 @@ package raftstore
 // These tests step three stores and count the appends that the leader sends.
 
 import (
-	"log/slog"
 	"testing"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/pingcap/kvproto/pkg/eraftpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
@@ -32,21 +30,10 @@ type steppedGroup struct {
 func newSteppedGroup(t *testing.T) *steppedGroup {
 	g := &steppedGroup{t: t, queued: map[uint64][]*raft_serverpb.RaftMessage{}}
 	for id := range uint64(3) {
-		d := openDisk(t, vfs.NewMem())
-		s, err := Open(Config{StoreID: id + 1},
-			Deps{Data: d.data, Log: d.log, Transport: g, Tasks: atOnce{}, Logger: slog.New(slog.DiscardHandler)})
-		require.NoError(t, err)
-		s.openedAt = s.openedAt.Add(-s.cfg.leaseDuration()) // or it would not vote yet
 		region := testRegion()
 		region.Peers = []*metapb.Peer{{Id: 11, StoreId: 1}, {Id: 12, StoreId: 2}, {Id: 13, StoreId: 3}}
-		require.NoError(t, s.Bootstrap(region))
-		st, err := s.StartStepped()
-		require.NoError(t, err)
+		_, st := startStepped(t, Config{StoreID: id + 1}, Deps{Transport: g}, region)
 		g.steppers = append(g.steppers, st)
-		t.Cleanup(func() {
-			require.NoError(t, st.Stop())
-			d.close(t)
-		})
 	}
 	g.run()
 	for !g.peer(1).role.Load().ready {

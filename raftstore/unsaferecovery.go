@@ -70,7 +70,8 @@ func (s *Store) Forsake(region uint64, lost []uint64) {
 		last, _ := p.log.LastIndex()
 		s.log.Warn("unsafe recovery: continuing without a majority of the region's replicas",
 			"region", region, "lost", lost, "applied", p.appliedIndex, "last", last)
-		p.forsaken, p.owed = lost, debt{}
+		p.members.beginRecovery(lost)
+		p.owed.forgive()
 		p.dropLostPeers()
 		p.campaign()
 		l.touch(p)
@@ -80,7 +81,7 @@ func (s *Store) Forsake(region uint64, lost []uint64) {
 // dropLostPeers removes the lost peers from raft's in-memory configuration. It must be repeated after applying a configuration
 // change, which can add them again.
 func (p *peer) dropLostPeers() {
-	lost := p.lostPeers()
+	lost := p.members.lostPeers(p.region.Load())
 	if len(lost) == 0 {
 		return
 	}
@@ -94,27 +95,14 @@ func (p *peer) dropLostPeers() {
 	}
 }
 
-// lostPeers returns the members of the region that are on the stores passed to Forsake.
-func (p *peer) lostPeers() (lost []*metapb.Peer) {
-	if p.forsaken == nil {
-		return nil
-	}
-	for _, m := range p.region.Load().GetPeers() {
-		if slices.Contains(p.forsaken, m.StoreId) {
-			lost = append(lost, m)
-		}
-	}
-	return lost
-}
-
 // proposeLostPeerRemoval proposes the removal of one lost peer, unless a configuration change is pending. It ends unsafe recovery
 // when no lost peer remains. Only the leader calls it.
 func (p *peer) proposeLostPeerRemoval() {
-	lost := p.lostPeers()
+	lost := p.members.lostPeers(p.region.Load())
 	switch {
 	case len(lost) == 0:
-		p.forsaken = nil
-	case p.changing != p.term:
+		p.members.endRecovery()
+	case !p.members.changing(p.term):
 		p.proposeChange(p.region.Load(), memberChange{peerID: lost[0].Id, storeID: lost[0].StoreId, change: removePeer})
 	}
 }

@@ -141,9 +141,7 @@ func (l *writeLoop) abandon() {
 		}
 	}
 	for _, p := range l.peers {
-		abandonAll(p.queue, err)
-		p.failDelayed(err)
-		abandonAll(p.proposals, err)
+		p.proposals.abandon(err)
 	}
 	held := l.held // if the turn has failed
 	for _, w := range l.inFlight {
@@ -157,7 +155,7 @@ func (l *writeLoop) abandon() {
 // receive takes a message from another store, dropping it when the mailbox is full.
 func (l *writeLoop) receive(msg *raft_serverpb.RaftMessage) {
 	l.store.health.noteUsage(msg.FromPeer.StoreId, msg.DiskUsage)
-	if l.refusesOffer(msg) {
+	if l.refusesTransfer(msg) {
 		return
 	}
 	if l.inbound.Add(1) > inboundMax {
@@ -190,7 +188,7 @@ func (l *writeLoop) turn(now time.Time, events []event) error {
 	for i := 0; i < len(l.touched); i++ {
 		p := l.touched[i]
 		p.propose()
-		p.askReads()
+		p.requestReads()
 	}
 	for len(l.touched) > 0 || len(l.held) > 0 || l.batch.NeedSync() {
 		if err := l.round(); err != nil {
@@ -205,12 +203,12 @@ func (l *writeLoop) turn(now time.Time, events []event) error {
 func (l *writeLoop) dispatch(e *event) {
 	switch {
 	case e.proposal != nil:
-		e.p.queue = append(e.p.queue, e.proposal)
+		e.p.proposals.enqueue(e.proposal)
 		l.touch(e.p)
 	case e.whole != nil:
 		l.proposeAtomic(e.whole)
 	case e.read != nil:
-		e.p.reads = append(e.p.reads, e.read)
+		e.p.reads.enqueue(e.read)
 		l.touch(e.p)
 	case e.applied != nil:
 		e.p.onApplied(e.applied)
@@ -243,14 +241,15 @@ func (l *writeLoop) round() error {
 		if p.stopped || p.rn == nil {
 			continue
 		}
-		p.retryOffer()
+		p.retryTimeoutNow()
 		if p.rn.HasReady() {
 			if err := l.handleReady(p, p.rn.Ready()); err != nil {
 				return err
 			}
 		}
-		if p.inbound != nil { // raft had no use for it
-			l.dropInbound(p)
+		if in := p.snapshots.discard(); in != nil { // raft has not accepted it: the region is as far already
+			l.store.regions.release(p.regionID, p.region.Load())
+			l.batch.DropChunks(in.receipt)
 		}
 		p.checkReplications()
 		p.publishAcceptance()
@@ -286,7 +285,12 @@ func (l *writeLoop) handleReady(p *peer, rd raft.Ready) error {
 	if rd.HardState.Commit > p.committed.Load() {
 		p.committed.Store(rd.HardState.Commit)
 	}
-	p.onReadStates(rd.ReadStates)
+	for _, st := range rd.ReadStates {
+		p.onReadState(st)
+	}
+	if len(rd.ReadStates) > 0 {
+		p.reads.release(p.appliedIndex)
+	}
 	p.announceCheckpoints(rd.CommittedEntries)
 	if slices.ContainsFunc(rd.CommittedEntries, changesMembers) {
 		if err := l.keepCommit(p, rd.CommittedEntries[len(rd.CommittedEntries)-1].Index); err != nil {
@@ -300,7 +304,8 @@ func (l *writeLoop) handleReady(p *peer, rd raft.Ready) error {
 		case raft.LocalAppendThread:
 			err = l.append(p, m)
 		case raft.LocalApplyThread:
-			err = p.onCommitted(m)
+			err = p.resolver.onCommitted(m)
+			l.scheduleResolve(p)
 		default:
 			p.send(m)
 		}
@@ -341,11 +346,11 @@ func (l *writeLoop) append(p *peer, m *raftpb.Message) error {
 	if len(m.Entries) > 0 || m.Snapshot != nil {
 		next := p.nextIndex()
 		p.publishLog()
-		if invariants.Enabled && p.unappended > 0 && p.logEnd.Load()+1 != next {
+		if invariants.Enabled && p.parts.unappended > 0 && p.logEnd.Load()+1 != next {
 			invariants.Failf("region %d: the log ends at %d, but the next proposal expects index %d", p.regionID, p.logEnd.Load(), next)
 		}
-		p.unappended = 0
-		p.noteAppended(p.logEnd.Load())
+		p.parts.onAppended()
+		p.followers.onAppended(p.logEnd.Load())
 	}
 	if len(m.Responses) > 0 {
 		l.waiting = append(l.waiting, delivery{p, m.Responses})
@@ -377,7 +382,7 @@ func (l *writeLoop) tick() {
 	l.slowdown = l.store.slowdown()
 	l.checkSyncs()
 	for _, p := range l.active {
-		if p.takesTick() {
+		if p.pace.takesTick(p.regionID, l.slowdown, p.isLeader) {
 			p.tick()
 		}
 	}
@@ -391,13 +396,15 @@ func (p *peer) onStateChange() {
 	st := p.raftState()
 	wasLeader, wasTerm := p.isLeader, p.term
 	if p.term, p.leaderID = st.Term, st.Lead; p.term != wasTerm {
-		p.tenure.enter(wasTerm, p.term, p.store.clock.Now())
+		p.termSeen = p.store.clock.Now()
 	}
 	if p.leaderID != raft.None {
-		p.yielded = 0
+		p.election.onLeader()
 	}
-	p.isLeader, p.leaderState = st.RaftState == raft.StateLeader, leaderState{}
-	p.publishRole(p.lease())
+	p.isLeader = st.RaftState == raft.StateLeader
+	p.parts.reset()
+	p.followers.reset()
+	p.publishRole()
 	if wasLeader && (!p.isLeader || p.term != wasTerm) {
 		p.store.observer.OnLoss(p.regionID, nil)
 	}
@@ -411,24 +418,23 @@ func (p *peer) onStateChange() {
 }
 
 func (p *peer) onBecomeLeader() {
-	p.lastHeard = map[uint64]time.Time{}
-	for _, m := range p.descriptor().GetPeers() {
-		p.lastHeard[m.Id] = p.loop.now
+	p.members.onElected(p.descriptor(), p.loop.now)
+	p.transfer.end()
+	if p.avoidsSelf() && p.election.othersHaveFailed(p.store.cfg.ElectionTicks) { // a transfer would only interrupt the writes again
+		p.transfer.leadAsLastResort(p.loop.now.Add(evictionRetry * p.store.cfg.electionTime()))
 	}
-	p.promoting = map[uint64]uint64{}
-	p.changing, p.offered = 0, false
-	p.postponeOfferIfLastResort()
-	p.reshaped = max(p.reshaped, p.logEnd.Load())
-	p.written.Store(p.store.cfg.MaxBytes) // have the size looked at
+	p.proposals.onElected(p.logEnd.Load())
+	p.size.invalidate(&p.store.cfg)
 	p.store.leaders.notifyLeader(p.descriptor(), p.term)
 	p.heartbeat()
 }
 
 func (p *peer) onLoseLeadership() {
-	p.lastHeard, p.promoting = nil, nil
-	p.orphaned = 0
-	p.failQueue(errNotLeader(p.regionID, p.findPeer(p.leaderID)))
-	p.failReads(errNotLeader(p.regionID, p.findPeer(p.leaderID)))
+	p.members.onDeposed()
+	p.transfer.end()
+	p.resumeObserver()
+	p.proposals.onDeposed(p.errNotLeader())
+	p.failReads(p.errNotLeader())
 }
 
 // tick advances raft's clock by one.
@@ -438,13 +444,15 @@ func (p *peer) tick() {
 	}
 	p.rn.Tick()
 	p.tickReads()
-	p.tickProposals()
+	if !p.isLeader {
+		p.proposals.tickOrphans(4 * p.store.cfg.ElectionTicks)
+	}
 	p.tickResolver()
 	if p.isLeader {
 		p.sendDeferredCommits()
 		p.tickLeader()
 	} else {
-		p.tickSilence()
+		p.tickFollower()
 	}
 	if p.yields() {
 		p.tickUnfit()
@@ -464,7 +472,7 @@ func (p *peer) send(m *raftpb.Message) {
 
 func (p *peer) transmit(m *raftpb.Message) {
 	to := p.findPeer(m.To)
-	if to == nil || p.leavesElection(m) || asksForVote(m) && p.hasAmnesia() {
+	if to == nil || p.leavesElection(m) || asksForVote(m) && p.owed.outstanding(p.log) {
 		return // raft will learn of it if to has left the group
 	}
 	msg := &raft_serverpb.RaftMessage{

@@ -60,13 +60,14 @@ const (
 	// OpUnlockRanges removes the given modes from the transaction's locks.
 	OpUnlockRanges
 	// OpRenewRanges extends the life of all range locks that the transaction has in the store, and OpReleaseRanges removes them for
-	// good. Both ignore the region and the ranges.
+	// good. Both need the region and the ranges only for SetLeaderCheck.
 	OpRenewRanges
 	OpReleaseRanges
 	// OpListRanges returns a page of the granted locks within its first range as errors; see HeldRange. They are ordered by
 	// transaction and key, and begin at the key primary_lock of the transaction start_version. The last page is empty.
 	OpListRanges
-	// OpConfirmKeys returns TxnNotFound unless the transaction has a lock on the key with which each range begins.
+	// OpConfirmKeys returns TxnNotFound unless the transaction has a lock on the key with which each range begins, or has lost that in
+	// a crash without harm. The mode RangeShared marks a shared lock.
 	OpConfirmKeys
 	// OpGrantedRanges is no request of its own, but may follow the mutations of OpLockRanges. It names the locks that the
 	// transaction has been granted within those ranges. They get the check of Uninterrupted, as the new locks would hide their loss.
@@ -93,8 +94,8 @@ const Lapsed kvrpcpb.PrewriteRequest_PessimisticAction = 1 << 9
 // NeverLocked is a flag beside Uninterrupted. The transaction has had neither a lock nor an intent on this key.
 const NeverLocked kvrpcpb.PrewriteRequest_PessimisticAction = 1 << 10
 
-// SetUninterruptedUpgrade marks the request for a key that the transaction shares. It fails with LockInterrupted if that lock has
-// been lost, which the new lock would hide from the commit.
+// SetUninterruptedUpgrade marks the request for a key that the transaction shares. It gets the check of Uninterrupted, because
+// the new lock would hide the loss of the shared one from the commit.
 func SetUninterruptedUpgrade(mu *kvrpcpb.Mutation) { mu.Value = []byte(upgradeMark) }
 
 // IsUninterruptedUpgrade reports whether SetUninterruptedUpgrade has marked a mutation.
@@ -107,6 +108,14 @@ func SetLapsedCheck(req *kvrpcpb.PessimisticLockRequest, on bool) { req.LockOnly
 
 // IsLapsedCheck returns the value of SetLapsedCheck.
 func IsLapsedCheck(req *kvrpcpb.PessimisticLockRequest) bool { return req.LockOnlyIfExists }
+
+// SetLeaderCheck has OpUnlockRanges, OpRenewRanges or OpReleaseRanges return a region error if another store may have or get the
+// locks in its ranges. The operation takes effect on this store nevertheless. Each range lies in one region, and the first in that
+// of the request. Stores of 0.7.0 ignore the mark, and hand over no range locks.
+func SetLeaderCheck(req *kvrpcpb.PessimisticLockRequest) { req.ReturnValues = true }
+
+// HasLeaderCheck reports whether SetLeaderCheck has marked a request.
+func HasLeaderCheck(req *kvrpcpb.PessimisticLockRequest) bool { return req.ReturnValues }
 
 // SetNotKept marks the response to OpLockRanges of a store that has granted the locks without keeping them.
 func SetNotKept(resp *kvrpcpb.PessimisticLockResponse) { resp.NotFounds = []bool{true} }

@@ -24,7 +24,7 @@ var layers = []string{
 	"internal/hamt internal/taskgroup internal/setting internal/files/durable internal/simd internal/tpch internal/feature",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/lifetime executor/textbatch executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
-	"internal/clusterclock internal/net/direct internal/historytoken internal/gcquery",
+	"internal/clusterclock internal/net/direct internal/historytoken internal/gcquery internal/files/arrowfile",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
 	"internal/net/mux internal/clusterclock/clusterclocktest",
 	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
@@ -34,7 +34,7 @@ var layers = []string{
 	"executor/scheduler",
 	"executor/agg storage/engine storage/txnrpc",
 	"executor executor/analyze executor/dagjson storage/mvcc storage/storagetest raftstore/raftlog raftstore/slowstore",
-	"storage/columnar/vectorindex",
+	"storage/columnar/vectorindex executor/zonemap",
 	"storage/txn storage/raw storage/columnar raftstore storage/kvclient",
 	"storage/columnar/replicas storage/autoinc",
 	"coprocessor raftstore/raftsim server/hotspot executor/pairsort storage/backuptask",
@@ -48,10 +48,12 @@ var layers = []string{
 	"@parse/syntax",
 	"@parse/program",
 	"@parse/dialect @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",
+	"@parse/beyond",
 	"@exec/admission @parse/syntax/syntaxtest @meta/schema @observe/audit @observe/insight @cluster/instances @files/tabular",
 	"@parse/effect @parse/redact @exec/serverfiles @observe/diagnosis",
 	"@meta/tablediff @meta/sysvar @meta/placement @meta/autoid @replication/changes @files/fileimport",
-	"@meta/catalog @kv/distsql @kv/record @kv/userlock @exec/interpreter @exec/convert @planner/hint @planner/scalar",
+	"@files/filescan",
+	"@exec/filetable @meta/catalog @kv/distsql @kv/record @kv/userlock @exec/interpreter @exec/convert @planner/hint @planner/scalar",
 	"@cluster/gcworker @cluster/ttlworker @cluster/resourcegroup @cluster/backup @kv/tablelock @exec/accounts",
 	"@replication/binlog @replication/replica @replication/changes/changestest @meta/infoschema",
 	"@meta/privilege @connections",
@@ -65,7 +67,7 @@ var layers = []string{
 	"@exec/load @exec/backfill @planclient @exec/explain @exec/safeguard @exec/batchdml @planner/paramtype",
 	"@exec/maintenance @kv/transaction @protocol/console @protocol/flightsql",
 	"@sqlerr/clienterr",
-	"@exec/ddl @exec/importinto @exec/read",
+	"@exec/copyto @exec/ddl @exec/importinto @exec/read",
 	"@session",
 	"@jobs @replication/apply",
 	"@sqlserver",
@@ -118,7 +120,7 @@ const sharedFileSystem = "github.com/cockroachdb/pebble/v2/vfs"
 // mayUseRegexp lists the packages that match names and numbers with regular expressions.
 var mayUseRegexp = []string{
 	"sql-gateway/exec/fulltext", "sql-gateway/planner/scalar", "sql-gateway/meta/schema", "internal/files/objectstore",
-	"sql-gateway/files/tabular",
+	"sql-gateway/files/tabular", "sql-gateway/files/filescan",
 }
 
 func TestImportLayers(t *testing.T) {

@@ -8,7 +8,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 45
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --volume /dev:/dev # loop devices, for the tests of disk faults
     steps:
       - uses: actions/checkout@v4

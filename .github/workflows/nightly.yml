@@ -36,6 +36,7 @@ jobs:
           - releases
           - kills
           - node-tasks
+          - standby
           - audit
           - test PKGS=./sql-gateway/planner SCREE_TPCH=1
     runs-on: ubuntu-latest # has Chrome
@@ -46,10 +47,10 @@ jobs:
           fetch-depth: 0 # earlier releases are built from the history
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - if: matrix.target == 'race' || startsWith(matrix.target, 'copies')
-        run: sudo apt-get -q update && sudo apt-get -qy install mariadb-server
+        run: sudo apt-get -q update && sudo apt-get -qy install mariadb-server haproxy
       - if: matrix.target == 'browser' # strace stalls the disk of a node
         run: sudo apt-get -q update && sudo apt-get -qy install strace && sudo sysctl kernel.yama.ptrace_scope=0
       - run: make ${{ matrix.target }}
@@ -69,7 +70,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - name: Start MySQL # in the host's network, because it also connects to Scree as a replica
         run: |
@@ -89,17 +90,19 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           apt-get -q update
           apt-get -qy install iproute2 nftables python3-pytest python3-pymysql python3-django python3-mysqldb python3-greenlet
       - if: startsWith(matrix.target, 'drivers')
-        run: tests/drivers/clone.sh /tmp/drivers
+        run: |
+          apt-get -qy install mariadb-client default-jdk-headless libmariadb-java php-cli php-mysql ruby-mysql2
+          tests/drivers/clone.sh /tmp/drivers
       - run: make ${{ matrix.target }}

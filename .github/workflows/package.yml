@@ -18,7 +18,7 @@ jobs:
           fetch-depth: 0 # the version comes from the tags
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x # go.mod names the oldest release that works; packages get the newest fixes
+          go-version: 1.27.x # go.mod names the oldest release that works; packages get the newest fixes
           check-latest: true
       - run: make package
         env:

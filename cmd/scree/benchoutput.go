@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -54,7 +55,11 @@ func (o *benchOutput) write(cmd *cobra.Command, format string, run func(context.
 	if len(r.Engines) > 1 {
 		table = ratiosTable
 	}
-	return errors.Join(err, print(table(r), cmd.OutOrStdout()), r.Err())
+	err = errors.Join(err, print(table(r), cmd.OutOrStdout()), r.Err())
+	for _, warning := range r.Warnings() {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
+	}
+	return err
 }
 
 // checkWritable finds a bad path before a long benchmark. It leaves the path as it was, because the run may fail.
@@ -71,21 +76,26 @@ func checkWritable(file string) error {
 }
 
 func timesTable(r *report.Report) *ctl.Table {
-	t := &ctl.Table{Columns: []string{"query", "rows", "first ms", "best ms", "answer"}}
+	t := &ctl.Table{Columns: []string{"query", "rows", "first ms", "best ms", "answer", "spread"}}
 	for _, q := range r.Queries {
 		s := q.Results[0].Summary()
-		t.Rows = append(t.Rows, []any{q.Name, q.Results[0].Rows, figure(s.First), figure(s.Best), string(q.Answer)})
+		t.Rows = append(t.Rows, []any{q.Name, q.Results[0].Rows, figure(s.First), figure(s.Best), string(q.Answer), figure(q.Spread())})
 	}
-	t.Rows = append(t.Rows, []any{"all", "", figure(r.Total(0).First), figure(r.Total(0).Best), ""})
+	all := r.Total(0)
+	t.Rows = append(t.Rows, []any{"all", "", figure(all.First), figure(all.Best), "", figure(all.Spread())})
 	return t
 }
 
 func ratiosTable(r *report.Report) *ctl.Table {
 	other := strings.ToLower(r.Engines[1].Name)
-	t := &ctl.Table{Columns: []string{"query", "rows", "first ms", "warm ms", other + " first", other + " warm", "ratio", "answer"}}
+	t := &ctl.Table{Columns: []string{
+		"query", "rows", "first ms", "warm ms", other + " first", other + " warm", "ratio", "answer", "spread",
+	}}
 	add := func(name string, rows any, a, b report.Summary, ratio float64, answer report.Verdict) {
-		t.Rows = append(t.Rows,
-			[]any{name, rows, figure(a.First), figure(a.Warm), figure(b.First), figure(b.Warm), figure(ratio), string(answer)})
+		t.Rows = append(t.Rows, []any{
+			name, rows, figure(a.First), figure(a.Warm), figure(b.First), figure(b.Warm), figure(ratio), string(answer),
+			figure(max(a.Spread(), b.Spread())),
+		})
 	}
 	for _, q := range r.Queries {
 		add(q.Name, q.Results[0].Rows, q.Results[0].Summary(), q.Results[1].Summary(), q.Ratio(), q.Answer)

@@ -50,6 +50,7 @@ func newCtl() *cobra.Command {
 		f.removeStore(),
 		f.list("nodes", "List the nodes with their state, their stores and their placement drivers", (*ctl.Admin).Nodes),
 		f.removeNode(),
+		f.list("zones", "List the zones, and whether the cluster would survive the loss of each", (*ctl.Admin).Zones),
 		f.recover(),
 		f.check(), f.upgrade(),
 		f.list("operators", "List the running changes of regions, with their reasons", (*ctl.Admin).Operators),

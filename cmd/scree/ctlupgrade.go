@@ -12,7 +12,8 @@ func (f *ctlFlags) upgrade() *cobra.Command {
 	cmd.Example = "  scree ctl upgrade\n  scree ctl upgrade finalize"
 	finalize := f.list("finalize", "Activate the features of this release; the upgrade can then not be undone", (*ctl.Admin).Finalize)
 	finalize.Long = "Raises the cluster version to that of the placement driver's release, which activates its features.\n" +
-		"Earlier releases are refused afterwards. It fails while a member of the cluster may run one."
+		"Earlier releases are refused afterwards. It fails while a member of the cluster may run one.\n" +
+		"It returns when all gateways use the features. One that is down or cut off delays that by about 20 seconds."
 	cmd.AddCommand(finalize)
 	return cmd
 }

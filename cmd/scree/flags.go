@@ -34,7 +34,7 @@ func loginFlags(flags *pflag.FlagSet) {
 	flags.Bool("log-bin", false, "write a binary log of the cluster's changes, and serve it to MySQL's replicas")
 	flags.StringSlice("console-hosts", nil, "further host names under which the console may be opened, comma-separated")
 	flags.String("socket", "", "Unix socket for MySQL clients, such as /run/mysqld/mysqld.sock, where they look for localhost (default: none)")
-	flags.String("secure-file-priv", "", "directory of this machine whose files IMPORT INTO and LOAD DATA may read, and BACKUP and RESTORE use (default: none)")
+	flags.String("secure-file-priv", "", "directory of this machine whose files statements such as IMPORT INTO, COPY and BACKUP may read and write (default: none)")
 	flags.String("insecure-listen", process.DefaultConfig().Security.InsecureListen, "if users without a password can connect from other machines: refuse, warn or allow")
 }
 

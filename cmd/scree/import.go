@@ -53,7 +53,7 @@ func newImport() *cobra.Command {
 	f := new(importFlags)
 	cmd := &cobra.Command{
 		Use:   "import FILE... | mysql://USER@HOST/DATABASE",
-		Short: "Import a CSV, JSON, xlsx or Parquet file, an SQL dump, or a running MySQL database",
+		Short: "Import a CSV, JSON, xlsx, Parquet or Arrow file, an SQL dump, or a running MySQL database",
 		Long: "Infers the schema of a data file, creates a table and loads the rows. Several files are loaded into one table. The\n" +
 			"separator, encoding, column names and types are detected from the whole file, which may be compressed with gzip, zstd,\n" +
 			"bzip2 or xz. Every cell is in the table, or the output says what was left out and why.\n" +
@@ -61,13 +61,13 @@ func newImport() *cobra.Command {
 			"Files whose names end in .sql, or .sql.gz and the like, are executed as SQL statements. They are parsed first, and refused\n" +
 			"if they are not in MySQL's dialect, or change another database than the one that --database names.\n\n" +
 			"From a running MySQL or MariaDB server, a consistent snapshot of the databases is copied. The cluster then replicates\n" +
-			"from the server's binary log until --switch.",
+			"from the server's binary log until --switch. With --standby, it follows a whole Scree cluster, and is read-only.",
 		Example: "  scree import people.csv\n  scree import --dry-run people.csv\n" +
 			"  scree import --type zip=TEXT --sheet Staff people.xlsx\n" +
 			"  curl -s http://127.0.0.1:8000/people.json | scree import --table people -\n" +
 			"  scree import -D shop --table sales sales-2025.csv.gz sales-2026.csv.gz\n" +
 			"  scree import 's3://bucket/sales/*.parquet'\n  scree import -D shop shop.sql.gz\n" +
-			"  scree import mysql://root@db.example/shop",
+			"  scree import mysql://root@db.example/shop\n  scree import --standby mysql://standby@a.example:4000",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if isServer(args[0]) {

@@ -15,6 +15,7 @@ import (
 // migrateFlags holds the flags of `scree import` that apply to a running MySQL or MariaDB server.
 type migrateFlags struct {
 	once, verify, cutover, noUsers bool
+	standby, force                 bool
 	connections                    int
 	since                          string
 }
@@ -23,7 +24,9 @@ func (m *migrateFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&m.once, "once", false, "mysql://: copy the databases without replicating afterwards")
 	f.BoolVar(&m.verify, "verify", false, "mysql://: compare the objects and rows of source and target instead of copying them")
 	f.BoolVar(&m.cutover, "switch", false, "mysql://: make the source read-only and stop replication once caught up")
-	f.StringVar(&m.since, "writes-since", "", "mysql://: list the source's changes since this FILE:OFFSET, which --switch prints")
+	f.BoolVar(&m.standby, "standby", false, "mysql://: make the cluster a read-only standby of another Scree cluster")
+	f.BoolVar(&m.force, "force", false, "mysql://: with --switch, make a standby writable although its source is lost")
+	f.StringVar(&m.since, "writes-since", "", "mysql://: list the source's changes since this position, which --switch prints")
 	f.BoolVar(&m.noUsers, "no-users", false, "mysql://: skip accounts and their privileges")
 	f.IntVar(&m.connections, "connections", 4, "mysql://: number of tables to copy concurrently")
 }
@@ -44,6 +47,12 @@ func (m *migrateFlags) run(cmd *cobra.Command, to *login, args []string) error {
 	if m.since != "" && (m.once || m.verify || m.cutover) {
 		return errors.New("--writes-since excludes --once, --verify and --switch")
 	}
+	if m.standby && (m.once || m.verify || m.cutover || m.noUsers || m.since != "") {
+		return errors.New("--standby excludes --once, --verify, --switch, --no-users and --writes-since")
+	}
+	if m.force && !m.cutover {
+		return errors.New("--force needs --switch")
+	}
 	source, err := mysqlimport.ParseURL(args[0])
 	if err != nil {
 		return err
@@ -58,6 +67,8 @@ func (m *migrateFlags) run(cmd *cobra.Command, to *login, args []string) error {
 	switch {
 	case m.verify:
 		return m.compare(cmd, o)
+	case m.force:
+		return m.forceSwitch(cmd, o)
 	case m.cutover:
 		return m.switchOver(cmd, o)
 	}
@@ -69,17 +80,25 @@ func (m *migrateFlags) copy(cmd *cobra.Command, o mysqlimport.Options) error {
 	copied := newProgress("copied")
 	o.Progress = func(done, total int64) { copied.show(func() string { return bar(done, total) }) }
 	begin := time.Now()
-	r, err := mysqlimport.Copy(cmd.Context(), o)
+	run := mysqlimport.Copy
+	if m.standby {
+		run = mysqlimport.BecomeStandby
+	}
+	r, err := run(cmd.Context(), o)
 	copied.end()
 	if r == nil {
 		return err
 	}
-	fmt.Fprintf(out, "Copied %d tables with %d rows of %s in %s.\n",
-		r.Tables, r.Rows, strings.Join(r.Databases, ", "), time.Since(begin).Round(time.Millisecond))
+	if len(r.Databases) > 0 {
+		fmt.Fprintf(out, "Copied %d tables with %d rows of %s in %s.\n",
+			r.Tables, r.Rows, strings.Join(r.Databases, ", "), time.Since(begin).Round(time.Millisecond))
+	}
 	for _, note := range r.Notes {
 		fmt.Fprintln(out, note)
 	}
-	if err == nil && o.Follow {
+	if err == nil && m.standby {
+		fmt.Fprintln(out, "The cluster is a read-only standby, and has caught up with its source.")
+	} else if err == nil && o.Follow {
 		err = m.follow(cmd, o, r.Channel)
 	}
 	for _, p := range r.Problems {
@@ -125,6 +144,7 @@ func (m *migrateFlags) compare(cmd *cobra.Command, o mysqlimport.Options) error 
 }
 
 func (m *migrateFlags) switchOver(cmd *cobra.Command, o mysqlimport.Options) error {
+	o.EventWait = 10 * time.Second
 	c, err := mysqlimport.Switch(cmd.Context(), o)
 	if err != nil {
 		return explainLogin(err)
@@ -132,6 +152,9 @@ func (m *migrateFlags) switchOver(cmd *cobra.Command, o mysqlimport.Options) err
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "The cluster has caught up; writes were blocked for %s. The source stays read-only.\n"+
 		"No rows were compared. To compare them, use --verify in place of --switch before anything writes to the cluster.\n",
 		c.Paused.Round(time.Millisecond))
+	if c.Reversible {
+		fmt.Fprintln(cmd.OutOrStdout(), "The source can now follow this cluster without a copy: run --standby there.")
+	}
 	for _, w := range c.ChannelWarnings {
 		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s.\n", w)
 	}
@@ -142,15 +165,41 @@ func (m *migrateFlags) switchOver(cmd *cobra.Command, o mysqlimport.Options) err
 	return err
 }
 
+func (m *migrateFlags) forceSwitch(cmd *cobra.Command, o mysqlimport.Options) error {
+	f, err := mysqlimport.ForceSwitch(cmd.Context(), o)
+	if f == nil {
+		return explainLogin(err)
+	}
+	out := cmd.OutOrStdout()
+	if err == nil {
+		fmt.Fprintln(out, "The cluster accepts writes, and no longer follows its source.")
+	}
+	if f.State != "" {
+		fmt.Fprintf(out, "%s.\n", f.State)
+	}
+	missing := "Later transactions of the source may be missing. To list them"
+	if f.Complete {
+		missing = "The source is read-only, and none of its transactions is missing. To check that later"
+	}
+	fmt.Fprintf(out, "%s, use in place of --switch --force:\n--writes-since %s\n", missing, f.GTIDs)
+	for _, w := range f.Warnings {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s.\n", w)
+	}
+	return err
+}
+
 func (m *migrateFlags) listLateWrites(cmd *cobra.Command, source *mysqlimport.Source) error {
-	writes, err := mysqlimport.WritesSince(cmd.Context(), source, m.since)
+	late, err := mysqlimport.WritesSince(cmd.Context(), source, m.since)
 	if err != nil {
 		return err
 	}
-	for _, w := range writes {
+	if late.Transactions > 0 {
+		fmt.Fprintf(cmd.OutOrStdout(), "Later transactions at the source: %d (%s)\n", late.Transactions, late.GTIDs)
+	}
+	for _, w := range late.Changes {
 		fmt.Fprintf(cmd.OutOrStdout(), "Changed at the source: %s\n", w)
 	}
-	if len(writes) > 0 {
+	if len(late.Changes) > 0 {
 		return fmt.Errorf("the source has been written since %s", m.since)
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "The source has logged no change of these databases since %s.\n", m.since)

@@ -39,8 +39,8 @@ func widened(t arrow.DataType) convert {
 // epoch is 1970-01-01 as value.Time counts days.
 const epoch = 719528
 
-// epochDays returns the days from 1970-01-01 to t. Year 0 has a leap day in Arrow's calendar, but not in MySQL's.
-func epochDays(t value.Time) int {
+// EpochDays returns the days from 1970-01-01 to t. Year 0 has a leap day in Arrow's calendar, but not in MySQL's.
+func EpochDays(t value.Time) int {
 	days := t.ToDays() - epoch
 	if t.Year() == 0 && t.Month() <= 2 {
 		days--
@@ -53,7 +53,7 @@ func dates(a arrow.Array) (arrow.Array, error) {
 	out := make([]int32, len(in))
 	for i, v := range in {
 		if t := value.Time(v); t.IsValid() {
-			out[i] = int32(epochDays(t))
+			out[i] = int32(EpochDays(t))
 		} else {
 			nulls.set(i)
 		}
@@ -72,7 +72,7 @@ func times(a arrow.Array) (arrow.Array, error) {
 			continue
 		}
 		h, m, s, us := t.Clock()
-		out[i] = (int64(epochDays(t))*day+int64(h*3600+m*60+s))*second + int64(us)
+		out[i] = (int64(EpochDays(t))*day+int64(h*3600+m*60+s))*second + int64(us)
 	}
 	return primitive(localTime, nulls, len(in), arrow.Int64Traits.CastToBytes(out)), nil
 }

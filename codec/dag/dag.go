@@ -15,6 +15,8 @@ const (
 	RequestSelectWithWrites = 903
 	// RequestSelectRaw is a tipb.DAGRequest with one key-value scan, whose ranges are of raw keys; Scree's own.
 	RequestSelectRaw = 904
+	// RequestFiles is a DAG over files in an object store; see Files. Only Arrow Flight takes it, and only from a gateway.
+	RequestFiles = 905
 )
 
 // ExchangeVersion is the version of the exchange protocol that stores report. Gateways up to 0.6.0 compare it, while later ones ask
@@ -78,7 +80,7 @@ const (
 	FlagDivideByZeroAsWarning = 1 << 8
 	FlagInLoadData            = 1 << 10
 	// FlagMySQLErrors extends TiKV's protocol: functions raise MySQL's warnings and errors where TiKV raises none or different
-	// ones. It never changes a result.
+	// ones. It also changes a result of LPAD and RPAD; executor/expr/dialect.go has the list.
 	FlagMySQLErrors = 1 << 31
 	// Bits 32 and 33 belong to package executor, and bits 34 to 63 to executor/optimization.
 )

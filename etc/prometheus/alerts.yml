@@ -36,6 +36,13 @@ groups:
         annotations:
           summary: The failure of one more store would make a region unavailable.
           runbook: Stop no node. `scree ctl can-stop` names the replicas that are missing or behind. Start their stores, or add one.
+      - alert: ScreeZoneLossStopsCluster
+        expr: scree_pd_zone_critical == 1 and on() count(scree_pd_zone_critical) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The loss of {{ $labels.domain }} would leave the placement drivers or a region without a majority."
+          runbook: '`scree ctl zones` gives the reason. Start the nodes that are down, or see "Loss of a zone" in docs/operating/placement.md.'
       - alert: ScreeStoreDisconnected
         expr: pd_cluster_status{type="store_disconnected_count"} > 0
         for: 5m
@@ -228,6 +235,23 @@ groups:
         annotations:
           summary: "A check led by {{ $labels.instance }} has found a region whose replicas have no majority that agrees."
           runbook: Nothing is rebuilt. Run `scree ctl check`, and see docs/operating/consistency-checks.md.
+
+  - name: scree-replication
+    rules:
+      - alert: ScreeReplicationBehind
+        expr: min by (channel) (scree_replication_delay_seconds) > 60
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Channel {{ $labels.channel }} is {{ $value | humanizeDuration }} behind its source. A forced switch would lose that."
+          runbook: Run SHOW REPLICA STATUS here and SHOW BINARY LOG STATUS at the source, and see docs/operating/standby.md.
+      - alert: ScreeReplicationStopped
+        expr: max by (channel) (scree_replication_connected) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Channel {{ $labels.channel }} does not read the log of its source."
+          runbook: SHOW REPLICA STATUS has the error. A former primary has this alert until it follows again; see docs/operating/standby.md.
 
   - name: scree-backup
     rules:

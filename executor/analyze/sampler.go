@@ -120,6 +120,9 @@ func (s *Sampler) Add(b column.Batch) error {
 		s.hashes = s.parts[i].add(b, s.hashes)
 	}
 	s.rows += int64(b.Rows)
+	if dag.AsksOnlySizes(s.in) {
+		return nil
+	}
 	return s.choose(b)
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 )
@@ -187,7 +186,7 @@ func (f *frame) castDec(i int, d value.Decimal) error {
 	d = d.Rescale(scale)
 	if !d.FitsIn(precision, scale) {
 		failure := outOfRange("DECIMAL", "(%d, %d)", precision, scale)
-		if f.ctx.has(dag.FlagMySQLErrors) {
+		if f.ctx.has(mysqlCastRange) {
 			failure = beyondCast()
 		}
 		if err := f.ctx.overflowed(failure, beyondCast()); err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -240,7 +239,7 @@ func mayBeTime(doc []byte) bool {
 
 // notTime makes row i NULL because its document is not a time. err is TiKV's warning.
 func (f *frame) notTime(i int, err *value.Error) error {
-	if f.ctx.has(dag.FlagMySQLErrors) {
+	if f.ctx.has(mysqlJSONErrors) {
 		err = value.Errorf(3156, "Invalid JSON value for CAST to DATE/TIME/DATETIME/TIMESTAMP")
 	}
 	return f.nullTime(i, err)
@@ -249,7 +248,7 @@ func (f *frame) notTime(i int, err *value.Error) error {
 // invalidArgument turns the error of a text that is not JSON into MySQL's error for an argument of a function.
 func (c *Context) invalidArgument(err error) error {
 	var invalid *value.Error
-	if c.has(dag.FlagMySQLErrors) && errors.As(err, &invalid) && invalid.Code == value.CodeInvalidJSONText {
+	if c.has(mysqlJSONErrors) && errors.As(err, &invalid) && invalid.Code == value.CodeInvalidJSONText {
 		return &value.Error{Code: 3141, Message: invalid.Message}
 	}
 	return err

@@ -221,7 +221,7 @@ func (c *Context) RejectsLongConcat() bool {
 
 // rejected handles an argument for which a function has no result. TiKV only warns of it; MySQL fails a write in strict mode.
 func (c *Context) rejected(err *value.Error) error {
-	if c.has(dag.FlagMySQLErrors) {
+	if c.has(mysqlRejections) {
 		return c.badTime(err)
 	}
 	c.Warnings.Add(err)
@@ -230,7 +230,7 @@ func (c *Context) rejected(err *value.Error) error {
 
 // rejectedByMySQL is rejected for an argument that TiKV accepts silently.
 func (c *Context) rejectedByMySQL(err *value.Error) error {
-	if !c.has(dag.FlagMySQLErrors) {
+	if !c.has(mysqlRejections) {
 		return nil
 	}
 	return c.badTime(err)

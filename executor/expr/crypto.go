@@ -13,7 +13,6 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -59,7 +58,7 @@ func sha2Row(f *frame, i int) error {
 		sum := sha512.Sum512(s)
 		return f.putHex(i, sum[:])
 	default:
-		if f.ctx.has(dag.FlagMySQLErrors) {
+		if f.ctx.has(mysqlHashWarning) {
 			f.ctx.Warnings.Add(value.Errorf(1583, "Incorrect parameters in the call to native function 'sha2'"))
 		}
 		return f.setNull(i)

@@ -127,7 +127,8 @@ func TestFoldingMatchesSortKeys(t *testing.T) {
 func TestCaseMappingMatchesLibrary(t *testing.T) {
 	text := []byte("\xffé\x80")
 	// These pairs are from after Unicode 9, and MySQL 8.4 converts none of them.
-	newer := regexp.MustCompile("[\u0282\u10d0-\u10ff\u1c90-\u1cbf\u1d8e\u2c2f\u2c5f\ua794\ua7b8-\ua7f6\U00010570-\U000105bc]")
+	newer := regexp.MustCompile("[\u0282\u10d0-\u10ff\u1c90-\u1cbf\u1d8e\u2c2f\u2c5f\ua794\ua7b8-\ua7f6\U00010570-\U000105bc" +
+		"\u019b\u0264\u1c89\u1c8a\U00010d50-\U00010d85]")
 	var kept []byte
 	for r := range rune(0x11000) {
 		if newer.MatchString(string(r)) {

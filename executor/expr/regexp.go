@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/dlclark/regexp2"
+	"github.com/dlclark/regexp2/v2"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/value"
@@ -129,7 +129,8 @@ func (p *pattern) backtracking() error {
 	if !p.meter.reserve(len(text) * instructionBytes / 8) { // most of a long translation is character classes
 		return p.meter.err
 	}
-	if p.full.slow, err = regexp2.Compile(p.withFlags(text), regexp2.None); err != nil {
+	unbounded := regexp2.OptionMaxBacktrackingStackSize(-1) // searchBytes charges the stack, and the default refuses long texts
+	if p.full.slow, err = regexp2.Compile(p.withFlags(text), unbounded); err != nil {
 		return value.Errorf(value.CodeRegexp, "Invalid regular expression: %v", err)
 	}
 	p.full.slow.MatchTimeout = regexpTimeout
@@ -224,7 +225,7 @@ func (p *pattern) find(s []byte, from int) ([]int, error) {
 			at = append(at, -1, -1)
 			continue
 		}
-		at = append(at, offsets[g.Index], offsets[g.Index+g.Length])
+		at = append(at, offsets[g.RuneIndex], offsets[g.RuneIndex+g.RuneLength])
 	}
 	return at, nil
 }

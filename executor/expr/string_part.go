@@ -2,8 +2,6 @@ package expr
 
 import (
 	"unicode/utf8"
-
-	"github.com/scree-db/scree/codec/dag"
 )
 
 func runes(s []byte, binary bool) int {
@@ -108,7 +106,7 @@ func padRow(left bool) func(binary bool) rowFn {
 				return f.put(i, s[:cutAt(s, want, binary)])
 			}
 			if len(pad) == 0 {
-				if !f.ctx.has(dag.FlagMySQLErrors) { // TiKV's answer
+				if !f.ctx.has(mysqlEmptyPad) {
 					s = nil
 				}
 				return f.put(i, s)

@@ -308,7 +308,7 @@ func fromDaysRow(f *frame, i int) error {
 	if n < 0 || n > 1<<31 {
 		n = 0
 	}
-	if f.out.i64[i] = int64(value.FromDays(int(n))); f.out.i64[i] == 0 && f.ctx.has(dag.FlagMySQLErrors) {
+	if f.out.i64[i] = int64(value.FromDays(int(n))); f.out.i64[i] == 0 && f.ctx.has(mysqlDaysWarning) {
 		f.ctx.Warnings.Add(dateOverflow()) // never an error: MySQL has dates for the days of year 0
 	}
 	return nil

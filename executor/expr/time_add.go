@@ -7,7 +7,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -286,7 +285,7 @@ func timeAddFunctions() functions {
 	out := functions{
 		tipb.ScalarFuncSig_DurationDurationTimeDiff: {spec: "uu:u", row: func(f *frame, i int) error {
 			d := f.a[0].dur(i) - f.a[1].dur(i)
-			if f.ctx.has(dag.FlagMySQLErrors) {
+			if f.ctx.has(mysqlTimeDiffRange) {
 				return f.putClampedDur(i, d)
 			}
 			return f.putDur(i, d, nil)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -68,7 +67,7 @@ func dateFormatRow(f *frame, i int) error {
 		return f.setNull(i)
 	}
 	out, ok := appendDateFormat(f.out.data, t, format)
-	if !ok && f.ctx.has(dag.FlagMySQLErrors) {
+	if !ok && f.ctx.has(mysqlSilentFormat) {
 		return f.setNull(i)
 	} else if !ok {
 		return f.notADay(i, t, f.args[0])

@@ -8,7 +8,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -66,7 +65,7 @@ func (f *frame) unixMicros(t value.Time) int64 {
 	if !ok || us < 0 || us > unixMaxMicros {
 		return 0
 	}
-	if f.args[0].Tp == column.TypeTimestamp && f.ctx.has(dag.FlagMySQLErrors) {
+	if f.args[0].Tp == column.TypeTimestamp && f.ctx.has(mysqlRepeatedHour) {
 		f.warnIfRepeated(t, g)
 	}
 	return us

@@ -114,7 +114,7 @@ func (e *UnknownError) Error() string { return fmt.Sprintf("unknown optimization
 // byName maps names to sets. "all" stands for every fast path and rule, and a removed optimization for none.
 var byName = func() map[string][]ID {
 	m := map[string][]ID{"all": All(), sizeThresholdsName: {SizeThresholds}}
-	for _, removed := range []string{"exchange_rollup", "native_lock", "semi_join_to_aggregation"} {
+	for _, removed := range []string{"columnar_load", "exchange_rollup", "native_lock", "semi_join_to_aggregation"} {
 		m[removed] = nil
 	}
 	for _, id := range All() {

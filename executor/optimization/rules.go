@@ -98,7 +98,6 @@ const (
 	TopNPushdown
 	TopNBelowJoin
 	OwnWritesPushdown
-	ColumnarLoad
 	OwnWritesPaging
 
 	// Execution of small statements.
@@ -211,7 +210,6 @@ var ruleNames = [...]string{
 	TopNPushdown:                "top_n_pushdown",
 	TopNBelowJoin:               "top_n_below_join",
 	OwnWritesPushdown:           "own_writes_pushdown",
-	ColumnarLoad:                "columnar_load",
 	OwnWritesPaging:             "own_writes_paging",
 	DirectRecordKeys:            "direct_record_keys",
 	WorkspaceReuse:              "workspace_reuse",

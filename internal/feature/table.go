@@ -77,4 +77,9 @@ var (
 
 	AutoIncrementOwner = since(8, "AUTO_INCREMENT values from the memory of their owner")
 	ExchangeConcat     = since(8, "GROUP_CONCAT in exchanges")
+	HiddenExtensions   = since(8, "extensions in comments in SHOW CREATE")
+	LockHandovers      = since(8, "range locks that move with their leader")
+	Exports            = since(8, "COPY in stored programs")
+	FileScans          = since(8, "table functions that read files")
+	AutoTLS            = since(8, "generated certificates")
 )

@@ -214,6 +214,7 @@ func (m *Machine) open(first *metapb.Region) (err error) {
 	}
 	m.Log = raftlog.New(m.log)
 	d.Data, d.Log, d.AtomicWrites = m.Data, m.Log, func() bool { return !m.c.BeforeAtomicWrites }
+	d.Handovers = d.AtomicWrites
 	d.Transport, d.Clock, d.Tasks, d.Logger = &port{m.c.net, m, m.life}, m.clock, m.Tasks, quiet
 	d.Slowdown, d.EvictsSlow = m.Slowdown, func() bool { return !m.c.EvictionPaused }
 	cfg := m.c.o.Raft

@@ -17,8 +17,10 @@ type Mischief struct {
 	Replicas   int // voters of a region that has all
 	RegionsMax int
 	Pause      time.Duration // between two, at most
-	SplitKey   func(rng *rand.Rand) []byte
-	NewPeer    func() (id uint64) // nil: from the simulation's own ids
+	// Planned limits it to what a placement driver orders: transfers, splits, merges and moves of peers.
+	Planned  bool
+	SplitKey func(rng *rand.Rand) []byte
+	NewPeer  func() (id uint64) // nil: from the simulation's own ids
 	// Silence has the placement driver not respond until it is called again with false; nil: the simulation's own does so.
 	Silence func(silent bool)
 	// Suspend drops the operators of the placement driver until it is called again with false; nil: there are none.
@@ -40,6 +42,11 @@ func (c *Cluster) Torment(o Mischief) (end func()) {
 		(*Cluster).movePeer, (*Cluster).replacePeer, (*Cluster).replacePeer, (*Cluster).merge, (*Cluster).changeWeather, (*Cluster).silencePlacement, (*Cluster).hangDisk, (*Cluster).fillDisk,
 	}
 	acts = append(acts, (*Cluster).cutPair, (*Cluster).jumpClock, (*Cluster).overloadBriefly, (*Cluster).loseLargeMessages)
+	if o.Planned {
+		acts = []func(*Cluster, Mischief){
+			(*Cluster).moveLeader, (*Cluster).split, (*Cluster).merge, (*Cluster).movePeer, (*Cluster).replacePeer,
+		}
+	}
 	pause := func() time.Duration { return time.Duration(c.w.rng.Int64N(int64(o.Pause))) }
 	c.w.Every(pause, func() {
 		if !over {

@@ -31,14 +31,16 @@ type Ident struct {
 }
 
 // storageFormat is the last format; docs/internals/storage-format.md lists them.
-const storageFormat = 7
+const storageFormat = 8
 
 // at returns the identity with a cluster version, and with the format that keeps out releases which do not check that.
 func (id Ident) at(v feature.Version) Ident {
 	id.ClusterVersion = max(id.ClusterVersion, v)
 	switch {
-	case v >= feature.AtomicWrites.Version():
+	case v >= feature.LockHandovers.Version():
 		id.Format = storageFormat
+	case v >= feature.AtomicWrites.Version():
+		id.Format = max(id.Format, 7)
 	case v >= feature.ValueDeltas.Version():
 		id.Format = max(id.Format, 6)
 	case v >= feature.LongWriteRecords.Version():

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // Two clusters can run side by side, and a cluster that is reopened still has its data.
@@ -22,9 +24,7 @@ func TestReopenKeepsData(t *testing.T) {
 	db, err := sql.Open("mysql", again.DSN("test"))
 	require.NoError(t, err)
 	defer db.Close()
-	var sum int
-	require.NoError(t, db.QueryRow("SELECT SUM(v) FROM t").Scan(&sum))
-	require.Equal(t, 3, sum)
+	require.Equal(t, 3, sqltest.Value[int](t, db, "SELECT SUM(v) FROM t"))
 }
 
 func open(t *testing.T, dir string) *Cluster {
@@ -38,8 +38,5 @@ func exec(t *testing.T, c *Cluster, statements ...string) {
 	db, err := sql.Open("mysql", c.DSN("test"))
 	require.NoError(t, err)
 	defer db.Close()
-	for _, s := range statements {
-		_, err := db.Exec(s)
-		require.NoError(t, err, s)
-	}
+	sqltest.Exec(t, db, statements...)
 }

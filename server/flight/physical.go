@@ -58,6 +58,9 @@ func (s *Service) getPhysical(h metadata.MD, ticket []byte, stream flight.Flight
 	if err != nil {
 		return err
 	}
+	if req.Tp == dag.RequestFiles {
+		return s.getFiles(h, req, stream)
+	}
 	given, err := s.takeGiven(h, req)
 	if err != nil {
 		return err

@@ -63,6 +63,8 @@ type Service struct {
 	tasks tasks
 	// compile is nil until ServePlans is called.
 	compile atomic.Pointer[PlanCompiler]
+	// files is nil until ServeFiles is called.
+	files atomic.Pointer[FileGate]
 }
 
 var _ flight.FlightServer = (*Service)(nil)

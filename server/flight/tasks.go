@@ -162,6 +162,13 @@ func (s *Service) runTask(
 	run := func(req *copb.Request, sink func(executor.Batch) error) (*copb.Response, error) {
 		return s.d.Coprocessor.RunTask(ctx, req, receive, sink)
 	}
+	return s.deliver(ctx, req, d, run, client)
+}
+
+// deliver has run execute the plan d of req, and sends the rows to the client, or to the tasks of the plan's ExchangeSender.
+func (s *Service) deliver(
+	ctx context.Context, req *copb.Request, d *tipb.DAGRequest, run coprocessor.PlanRunner, client flight.DataStreamWriter,
+) (*copb.Response, error) {
 	partition := func(sender *tipb.ExchangeSender, below *tipb.DAGRequest, out *outlets) (*copb.Response, bool, error) {
 		return s.d.Coprocessor.Partition(ctx, req, sender, below, run, out.write)
 	}

@@ -95,9 +95,7 @@ func (s *Service) segmentSource(segments kvclient.Segments, pairs *kvbatch.Pairs
 	if segments.Scan == nil || s.columns == nil {
 		return nil, nil
 	}
-	source := &replicas.Ingestion{
-		Pairs: pairs, Start: segments.Range.Start, End: segments.Range.End, Scan: new(tipb.TableScan), Columns: segments.Columns,
-	}
+	source := &replicas.Ingestion{Pairs: pairs, Start: segments.Range.Start, End: segments.Range.End, Scan: new(tipb.TableScan)}
 	if err := source.Scan.Unmarshal(segments.Scan); err != nil {
 		return nil, fmt.Errorf("decode the columns of an ingestion: %w", err)
 	}

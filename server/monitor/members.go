@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	pdhttp "github.com/tikv/pd/client/http"
+
 	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/observe/history"
 )
@@ -16,6 +18,7 @@ type memberWatch struct {
 	failures   int // consecutive
 	leaderless condition
 	silent     map[int64]*condition // by store
+	restarts   restarts
 }
 
 func (w *memberWatch) poll(ctx context.Context) {
@@ -43,12 +46,22 @@ func (w *memberWatch) poll(ctx context.Context) {
 	if err != nil {
 		w.Log.Debug("cannot list the stores", "err", err)
 	}
+	if w.restarts.refresh(ctx, slices.ContainsFunc(stores, isSilent)); ctx.Err() != nil {
+		return
+	}
 	for _, info := range stores {
 		s := info.Store
+		if w.restarts.has(uint64(s.ID)) {
+			continue
+		}
 		if w.silent[s.ID] == nil {
 			w.silent[s.ID] = new(condition)
 		}
-		w.silent[s.ID].set(w.History, history.Fault, s.StateName == "Disconnected" || s.StateName == "Down",
+		w.silent[s.ID].set(w.History, history.Fault, isSilent(info),
 			"Store %d at %s is down or unreachable.", "Store %d at %s is up again.", s.ID, s.Address)
 	}
+}
+
+func isSilent(s pdhttp.StoreInfo) bool {
+	return s.Store.StateName == "Disconnected" || s.Store.StateName == "Down"
 }

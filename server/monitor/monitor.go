@@ -37,15 +37,17 @@ func (m *Monitor) Run(ctx context.Context) {
 			clock.Every(ctx, interval, poll)
 		})
 	}
+	planned := restarts{list: m.Cluster.PD().RestartingStores, log: m.Log} // each watch has a copy
 	every(time.Second, (&processWatch{Monitor: m}).poll)
 	every(time.Second, (&clockWatch{Monitor: m}).poll)
 	for _, s := range m.Cluster.Stores() {
 		every(time.Second/2, (&diskWatch{Monitor: m, store: s}).poll)
-		every(time.Second, (&slowWatch{Monitor: m, store: s, slow: map[uint64]*slowPeer{}}).poll)
+		slow := &slowWatch{Monitor: m, store: s, slow: map[uint64]*slowPeer{}, restarts: planned}
+		every(time.Second, func() { slow.poll(ctx) })
 		every(slowInterval, (&storeWatch{Monitor: m, store: s}).poll)
 	}
 	if m.Cluster.HasPD() {
-		members := &memberWatch{Monitor: m, silent: make(map[int64]*condition)}
+		members := &memberWatch{Monitor: m, silent: make(map[int64]*condition), restarts: planned}
 		every(slowInterval, func() { members.poll(ctx) })
 	}
 	polls.Wait()

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -12,8 +13,9 @@ import (
 // slowWatch records which peers of a store are slow. Peers do that because the history of a slow store may be out of reach.
 type slowWatch struct {
 	*Monitor
-	store *node.Store
-	slow  map[uint64]*slowPeer
+	store    *node.Store
+	slow     map[uint64]*slowPeer
+	restarts restarts
 }
 
 type slowPeer struct {
@@ -21,10 +23,13 @@ type slowPeer struct {
 	begins string // the format of the event
 }
 
-func (w *slowWatch) poll() {
+func (w *slowWatch) poll(ctx context.Context) {
 	verdicts := w.store.SlowStores()
+	if w.restarts.refresh(ctx, len(verdicts) > 0); ctx.Err() != nil {
+		return
+	}
 	for _, v := range verdicts {
-		if v.Store == w.store.ID() || w.slow[v.Store] != nil {
+		if v.Store == w.store.ID() || w.slow[v.Store] != nil || w.restarts.has(v.Store) {
 			continue
 		}
 		cause := "its network is faulty, or its process does not run"
@@ -39,6 +44,9 @@ func (w *slowWatch) poll() {
 			name += " at " + addr
 		}
 		lasts := slices.ContainsFunc(verdicts, func(v slowstore.Verdict) bool { return v.Store == id })
+		if lasts && w.restarts.has(id) {
+			continue
+		}
 		if p.set(w.History, history.Fault, lasts, p.begins, "%s is no longer slower than its peers.", name); !lasts {
 			delete(w.slow, id)
 		}

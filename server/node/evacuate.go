@@ -20,7 +20,8 @@ const (
 // evacuate has other stores lead the store's regions, so that nobody waits for elections when it stops, and answers the calls
 // that have begun.
 func (s *Store) evacuate() {
-	if !slices.ContainsFunc(s.raft.Regions(), func(r raftstore.RegionStatus) bool { return len(r.Region.GetPeers()) > 1 }) {
+	regions := s.raft.Regions()
+	if len(regions) > 0 && !slices.ContainsFunc(regions, func(r raftstore.RegionStatus) bool { return len(r.Region.GetPeers()) > 1 }) {
 		return // nobody can take over
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, evacuationMax)

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clusterclock"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/raftstore"
@@ -73,6 +74,8 @@ type ClusterOptions struct {
 	Coprocessor             coprocessor.Options
 	// Plans returns the compiler of the JSON plans that Flight clients send to the stores; nil: such plans are refused.
 	Plans func(*Cluster, *kvclient.Client) flight.PlanCompiler
+	// Files returns what accepts the stores' requests for files; nil: they are refused.
+	Files func(c *Cluster, s3 objectstore.Policy) flight.FileGate
 	// Functions returns the catalog from which the stores load WebAssembly functions; nil: calls of them fail.
 	Functions func(*kvclient.Client) wasm.Catalog
 	// Load says when a region is split for its load.

@@ -50,8 +50,7 @@ type observer struct {
 	ctx     context.Context // done when the store stops
 	pd      *pdclient.Client
 	locks   *txn.Concurrency
-	txn     *txn.Manager     // set before replication starts
-	raft    *raftstore.Store // likewise
+	txn     *txn.Manager // set before replication starts
 	columns *columnar.Store
 	log     *slog.Logger
 }
@@ -60,7 +59,7 @@ var _ raftstore.Observer = (*observer)(nil)
 
 const (
 	observerRetry = 200 * time.Millisecond
-	// handOverLimit is how long a transfer of leadership waits for pessimistic locks to be replicated. A leader that cannot
+	// handOverLimit is how long a transfer of leadership waits for locks to be replicated. A leader that cannot
 	// write is better replaced than kept for their sake.
 	handOverLimit = 10 * time.Second
 )
@@ -68,11 +67,10 @@ const (
 // OnLeader makes a new leader fit for async commit and one-phase commit: these must not commit below a timestamp that the
 // former leader has served a read at, and a fresh timestamp lies above all of those.
 func (o *observer) OnLeader(region *metapb.Region, term uint64) {
-	o.txn.Resume(region.GetId(), term)
 	for !o.locks.Synced(region.GetId(), term) {
 		ts, err := o.pd.TS(o.ctx)
 		if err == nil {
-			o.locks.SetSyncedAfter(region.GetId(), term, ts, o.raft.PreviousTerm(region.GetId(), term))
+			o.locks.SetSynced(region.GetId(), term, ts)
 			return
 		}
 		o.log.Warn("cannot get a timestamp for a new leader; retrying", "region", region.GetId(), "err", err)
@@ -84,17 +82,17 @@ func (o *observer) OnLeader(region *metapb.Region, term uint64) {
 	}
 }
 
-func (o *observer) BeforeTransfer(region *metapb.Region, term uint64) {
+func (o *observer) HandOver(regionID, term uint64) func() {
 	ctx, cancel := context.WithTimeout(o.ctx, handOverLimit)
 	defer cancel()
-	if err := o.txn.HandOver(ctx, region, term); err != nil {
-		o.log.Warn("pessimistic locks may be lost in a leader transfer", "region", region.GetId(), "err", err)
+	resume, err := o.txn.HandOver(ctx, regionID, term)
+	if err != nil {
+		o.log.Warn("locks may be lost in a leader transfer, split or merge", "region", regionID, "err", err)
 	}
+	return func() { resume(o.ctx) }
 }
 
-func (o *observer) Drain(region *metapb.Region, term uint64) bool {
-	return o.txn.DrainRanges(o.ctx, region, term)
-}
+func (o *observer) OnSuccession(s storage.Succession) { o.txn.Succeed(s) }
 
 func (o *observer) OnSplit(s raftstore.Split) {
 	o.txn.Split(s.RegionID, s.Term, s.Regions, s.FirstTerm)

@@ -323,15 +323,15 @@ func (s *Store) openRaft(context.Context) error {
 		Guard:     txn.NewReplicaGuard(s.locks),
 		Writes:    locks,
 		Ingests:   s.isActive(feature.Ingestion), IngestsLocks: s.isActive(feature.IngestedLocks),
-		AtomicWrites: s.isActive(feature.AtomicWrites),
-		EvictsSlow:   s.opts.PD.EvictsSlowStores,
-		Clock:        s.opts.RaftClock,
-		Rand:         rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
+		AtomicWrites: s.isActive(feature.AtomicWrites), Handovers: s.isActive(feature.LockHandovers),
+		EvictsSlow: s.opts.PD.EvictsSlowStores,
+		Clock:      s.opts.RaftClock,
+		Rand:       rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
 	})
 	if err != nil {
 		return fmt.Errorf("open store %d: %w", s.id, err)
 	}
-	s.raft, observer.raft = raft, raft
+	s.raft = raft
 	s.opened(raft.Stop)
 	if err := s.member.Bind(raft); err != nil {
 		return err

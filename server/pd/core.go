@@ -99,6 +99,8 @@ type Core struct {
 	// slewing is set from the warning that timestamps are ahead of the cluster's time until they no longer are.
 	slewing bool
 
+	restarts map[uint64]restart // by store
+
 	heardTicks int // belongs to reviewHold
 }
 
@@ -150,7 +152,7 @@ func NewCore(ctx context.Context, cfg Config, state State, clock Clock, rng *ran
 		func(ctx context.Context) error { return c.loadAllocators(ctx, clock) },
 		c.loadCluster, c.loadStores, c.loadRegions, c.loadGC, c.loadKeyspaces, c.loadPlacement,
 		c.loadSteering, c.loadOverrides, c.loadVersion,
-		c.loadDirectories, c.loadRecovery, c.loadWitnesses, c.loadStarts, c.loadNodes, c.expectReports,
+		c.loadDirectories, c.loadRecovery, c.loadWitnesses, c.loadStarts, c.loadNodes, c.loadRestarts, c.expectReports,
 	} {
 		if err := load(ctx); err != nil {
 			return nil, fmt.Errorf("load the placement driver's state: %w", err)

@@ -3,6 +3,7 @@ package pd
 import (
 	"context"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,6 +36,13 @@ func (s *Server) health(ctx context.Context) []memberHealth {
 	}
 	checks.Wait()
 	return list
+}
+
+// healthyIn returns a function that looks a member up in the result of health.
+func healthyIn(list []memberHealth) func(member uint64) bool {
+	return func(id uint64) bool {
+		return slices.ContainsFunc(list, func(h memberHealth) bool { return h.MemberID == id && h.Health })
+	}
 }
 
 // httpClient returns a client for single requests to other members.

@@ -54,6 +54,8 @@ func (s *Server) api(guard *authz.Guard) http.Handler {
 	mux.Handle("POST "+apiPrefix+claimPath, guard.Handler(authz.Member, http.HandlerFunc(s.serveClaim)))
 	handle(authz.Known, "version", func(c *Core, _ *http.Request) (any, error) { return c.versionInfo(), nil })
 	handle(authz.Known, "stores", func(c *Core, _ *http.Request) (any, error) { return c.storesInfo(), nil })
+	handle(authz.Known, "stores/restarting", func(c *Core, _ *http.Request) (any, error) { return c.RestartingStores(), nil })
+	handle(authz.Known, "zones", func(c *Core, r *http.Request) (any, error) { return s.zones(r.Context(), c), nil })
 	handle(authz.Known, "store/{id}", func(c *Core, r *http.Request) (any, error) { return c.storeInfo(r.PathValue("id")) })
 	handle(authz.Known, "store/{id}/removal", removalStatus)
 	handle(authz.Known, "store/{id}/missing-replicas", missingReplicas)

@@ -142,8 +142,10 @@ func (r *roster) plan() memberPlan {
 	case r.retire(&p, by[memberLeaving], "its node is being removed"):
 	case !mixed && kept > want && kept%2 == 0 && kept == len(r.members):
 		r.retire(&p, r.surplus(), "an even number of members tolerates no more failures than one less")
-	case !mixed && kept%2 == 1 && kept == len(r.members) && free >= 0 && r.spreadsFurther(candidates[free]):
-		p.join = candidates[free].Store
+	case !mixed && kept%2 == 1 && kept == len(r.members):
+		if i := slices.IndexFunc(candidates, r.spreadsFurther); i >= 0 {
+			p.join = candidates[i].Store
+		}
 	}
 	return p
 }
@@ -182,45 +184,36 @@ func (r *roster) candidates(staying []memberView, listedOnly bool) []nodeView {
 	return list
 }
 
-// closeness counts the failure domains that a node shares with the nodes of members.
-func (r *roster) closeness(n nodeView, members []memberView) (shared int) {
+// closeness returns the proximity of a node to the other nodes of members, by the measure that places replicas.
+func (r *roster) closeness(n nodeView, members []memberView) (sum int) {
 	for _, m := range members {
-		other := r.owner(m)
-		for i, value := range n.location {
-			if other.Store == n.Store || other.location[i] != value {
-				break
-			}
-			if value != "" {
-				shared++
-			}
+		if other := r.owner(m); other.Store != n.Store {
+			sum += schedule.Proximity(n.location, other.location)
 		}
 	}
-	return shared
+	return sum
 }
 
-// surplus returns the members other than the leader, the most dispensable first. It returns none unless all are healthy.
+// surplus returns the members, the most dispensable first. It returns none unless all are healthy.
 func (r *roster) surplus() []memberView {
 	if slices.ContainsFunc(r.members, func(m memberView) bool { return !r.owner(m).live || !r.healthy(m.id) }) {
 		return nil
 	}
-	list := slices.DeleteFunc(slices.Clone(r.members), func(m memberView) bool { return m.id == r.self })
-	slices.SortFunc(list, func(x, y memberView) int {
+	return slices.SortedFunc(slices.Values(r.members), func(x, y memberView) int {
 		a, b := *r.owner(x), *r.owner(y)
 		return cmp.Or(cmp.Compare(r.closeness(b, r.members), r.closeness(a, r.members)),
-			schedule.CompareBool(a.Listed, b.Listed), cmp.Compare(b.Store, a.Store))
+			schedule.CompareBool(x.id == r.self, y.id == r.self), schedule.CompareBool(a.Listed, b.Listed), cmp.Compare(b.Store, a.Store))
 	})
-	return list
 }
 
-// spreadsFurther reports whether the members would share fewer failure domains after n has joined and a surplus one has left. Each
-// such change lowers the number of shared domains, so members do not move back and forth.
+// spreadsFurther reports whether the members would be less close to each other after n has joined and a surplus one has left. Each
+// such change lowers the sum of their proximities, so members do not move back and forth.
 func (r *roster) spreadsFurther(n nodeView) bool {
 	gains := func(m memberView) bool {
 		others := slices.DeleteFunc(slices.Clone(r.members), func(other memberView) bool { return other == m })
-		return m.id != r.self && r.closeness(*r.owner(m), others) > r.closeness(n, others)
+		return r.closeness(*r.owner(m), others) > r.closeness(n, others)
 	}
-	isLabelled := slices.ContainsFunc(n.location, func(value string) bool { return value != "" })
-	return n.Failures == 0 && isLabelled && slices.ContainsFunc(r.members, gains) && r.surplus() != nil
+	return n.Failures == 0 && !r.hasMemberAt(n.PeerAddr) && slices.ContainsFunc(r.members, gains) && r.surplus() != nil
 }
 
 // retire plans the removal of the first of the members that the others can do without, and reports whether there is one.

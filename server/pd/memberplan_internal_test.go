@@ -60,7 +60,7 @@ func TestMemberPlan(t *testing.T) {
 		"too few members":                       {machines: "voter, spare, spare", join: 2},
 		"one joins at a time":                   {machines: "voter, starting, spare"},
 		"a listed node is preferred":            {machines: "voter, voter, spare, listed", join: 4},
-		"another zone is preferred to that":     {machines: "voter zone-a, voter, listed zone-a, spare", join: 4},
+		"another zone is preferred to that":     {machines: "voter zone-a, voter, listed zone-a, zone-b", join: 4},
 		"a node that failed comes last":         {machines: "voter, voter, listed failed, spare", join: 4},
 		"a node that is being removed":          {machines: "voter, voter, offline"},
 		"a short outage":                        {machines: "voter, voter, voter silent, spare"},
@@ -87,6 +87,8 @@ func TestMemberPlan(t *testing.T) {
 		"its member replaces another":           {machines: "voter zone-a, voter zone-a, voter zone-b, voter zone-c", remove: 2},
 		"not while a member is silent":          {machines: "voter zone-a, voter zone-a, voter zone-b silent, zone-c"},
 		"not with a node of unknown zone":       {machines: "voter zone-a, voter zone-a, voter zone-b, spare"},
+		"a member of unknown zone is replaced":  {machines: "voter zone-a, voter zone-b, voter, zone-c", join: 4},
+		"even if it leads":                      {machines: "voter, voter zone-a, voter zone-b, voter zone-c", remove: 1},
 		"two zones cannot do better":            {machines: "voter zone-a, voter zone-a, voter zone-b, zone-b"},
 		"five members stay":                     {machines: "voter, voter, voter, voter, voter"},
 		"five are restored if five are listed":  {machines: "voter five, voter, voter, voter, spare", join: 5},
@@ -122,6 +124,35 @@ func TestMembersSpreadOverZones(t *testing.T) {
 				break
 			}
 			isVoter[plan.join+plan.remove-1] = plan.join != 0
+		}
+	}
+}
+
+// A cluster that began in one rack spreads its members once it has others, whichever further labels its nodes have.
+func TestMembersLeaveTheirRack(t *testing.T) {
+	for _, locations := range []string{ // region/zone/rack/host
+		"//1/ //1/ //1/ //2/ //3/",
+		"/a/1/h1 /a/1/h2 /a/1/h3 /a/1/h4 /a/2/h5 /a/2/h6 /a/3/h7",
+		"/a/1/ /a/1/ /a/1/ /a/2/ /b/3/ /c/4/",
+		"//1/ //1/ //1/ /b/2/ /c/3/",
+	} {
+		machines := slices.Repeat([]string{"spare"}, len(strings.Fields(locations)))
+		copy(machines, []string{"voter", "voter", "voter"})
+		for changes := 0; ; changes++ {
+			require.LessOrEqual(t, changes, 4, locations)
+			r, racks := rosterOf(machines...), map[string]bool{}
+			for i, text := range strings.Fields(locations) {
+				if r.nodes[i].location = strings.Split(text, "/"); machines[i] == "voter" {
+					racks[r.nodes[i].location[2]] = true
+				}
+			}
+			plan := r.plan()
+			if plan.join+plan.remove == 0 {
+				require.Len(t, racks, 3, locations)
+				require.Len(t, r.members, 3, locations)
+				break
+			}
+			machines[plan.join+plan.remove-1] = map[bool]string{true: "voter", false: "spare"}[plan.join != 0]
 		}
 	}
 }

@@ -1,12 +1,14 @@
 package pd
 
 import (
+	"context"
 	"strconv"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/pd/cluster"
 	"github.com/scree-db/scree/server/pd/schedule"
 )
@@ -56,6 +58,29 @@ func (c *Core) Collect(ch chan<- prometheus.Metric) {
 	gauge(evictedStores, float64(len(steering.Evicted)))
 	for _, name := range append(steering.Schedulers(), schedule.Checkers()...) {
 		gauge(pausedStatus, oneIf(steering.IsPaused(name, c.now())), name)
+	}
+}
+
+var zoneCritical = prometheus.NewDesc("scree_pd_zone_critical",
+	"1 if the loss of the zone would leave the placement drivers or a region without a majority.", []string{"domain"}, nil)
+
+// leaderMetrics adds the metric that depends on the members to those of a Core.
+type leaderMetrics struct {
+	server *Server
+	core   *Core
+}
+
+// Describe implements prometheus.Collector.
+func (m leaderMetrics) Describe(ch chan<- *prometheus.Desc) {
+	m.core.Describe(ch)
+	ch <- zoneCritical
+}
+
+// Collect implements prometheus.Collector.
+func (m leaderMetrics) Collect(ch chan<- prometheus.Metric) {
+	m.core.Collect(ch)
+	for _, z := range m.server.zones(context.Background(), m.core) {
+		ch <- prometheus.MustNewConstMetric(zoneCritical, prometheus.GaugeValue, oneIf(z.Survival == pdclient.Fails), z.Name)
 	}
 }
 

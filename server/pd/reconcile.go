@@ -56,7 +56,7 @@ func (s *Server) reconcileOnce(ctx context.Context, term *leaderTerm) error {
 	}
 	health := sync.OnceValue(func() []memberHealth { return s.health(ctx) })
 	r := roster{members: s.memberViews(), nodes: nodes, self: s.elections.member, complete: complete, healthy: func(id uint64) bool {
-		return slices.ContainsFunc(health(), func(h memberHealth) bool { return h.MemberID == id && h.Health })
+		return healthyIn(health())(id)
 	}}
 	plan := r.plan()
 	if invariants.Enabled && plan.join != 0 && plan.remove != 0 {

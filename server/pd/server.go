@@ -261,7 +261,7 @@ func (s *Server) begin(ctx context.Context) (*leaderTerm, error) {
 		err = clock.Sleep(ctx, office.takeoverPause(core.oracle))
 	}
 	if err == nil {
-		err = s.metrics.Register(core)
+		err = s.metrics.Register(leaderMetrics{s, core})
 	}
 	if err != nil {
 		return nil, errors.Join(err, office.resign(ctx))
@@ -337,7 +337,7 @@ func (s *Server) reign(ctx context.Context, lead *leaderTerm) error {
 // end lets others lead, after what is not yet written.
 func (s *Server) end(lead *leaderTerm) error {
 	close(lead.over)
-	s.metrics.Unregister(lead.Core)
+	s.metrics.Unregister(leaderMetrics{s, lead.Core})
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	return errors.Join(lead.Close(ctx), lead.leadership.resign(ctx))

@@ -175,6 +175,9 @@ func (s *Service) StoreHeartbeat(ctx context.Context, req *pdpb.StoreHeartbeatRe
 		resp = &pdpb.StoreHeartbeatResponse{}
 	} else {
 		resp.RecoveryPlan = lead.RescuePlan(req.Stats.StoreId)
+		if err := lead.TrackRestart(ctx, req.Stats); err != nil {
+			lead.log.Warn("cannot record the planned restart of a store", "store", req.Stats.StoreId, "err", err)
+		}
 	}
 	resp.Header = s.header(err)
 	return resp, nil

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -22,6 +23,9 @@ var _ State = etcdState{}
 
 func (s etcdState) Load(ctx context.Context, prefix string) ([]Pair, error) {
 	resp, err := s.etcd.Get(ctx, prefix, clientv3.WithPrefix())
+	for errors.Is(err, rpctypes.ErrLeaderChanged) { // a predecessor that stops gives up etcd's leadership too, while this one loads
+		resp, err = s.etcd.Get(ctx, prefix, clientv3.WithPrefix())
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read %s from etcd: %w", prefix, err)
 	}

@@ -35,7 +35,12 @@ func (s *Server) upgradeRoutes() []route {
 			return c.Upgrade(r.Context(), s.olderDrivers(r.Context()))
 		}},
 		{"POST upgrade/finalize", authz.Admin, func(c *Core, r *http.Request) (any, error) {
-			return c.FinalizeUpgrade(r.Context(), s.olderDrivers(r.Context()))
+			u, err := c.FinalizeUpgrade(r.Context(), s.olderDrivers(r.Context()))
+			if err == nil {
+				u.Blockers, err = s.awaitGateways(r.Context(), u.Version)
+				u.Finalized = len(u.Blockers) == 0
+			}
+			return u, err
 		}},
 		{"POST config/min-store-version", authz.Member, confirmStoreVersion},
 	}

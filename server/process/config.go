@@ -63,6 +63,8 @@ type Config struct {
 	Raft        raftConfig        `toml:"raft"`
 	Coprocessor coprocessorConfig `toml:"coprocessor"`
 	Columnar    columnarConfig    `toml:"columnar"`
+
+	ProxyProtocol proxyProtocolConfig `toml:"proxy-protocol"`
 }
 
 // serverConfig is of the stores and the gateway of a process, as TiKV and TiDB have it.
@@ -303,7 +305,8 @@ func (c *Config) Check() error {
 	if _, err := c.Log.level(); err != nil {
 		errs = append(errs, err)
 	}
-	errs = append(errs, c.Security.check())
+	_, err := c.ProxyProtocol.networks()
+	errs = append(errs, err, c.Security.check())
 	return errors.Join(errs...)
 }
 

@@ -42,9 +42,10 @@ func TestConfigRegionSizes(t *testing.T) {
 // What is wrong is named by its key.
 func TestConfigRefusals(t *testing.T) {
 	for text, names := range map[string]string{
-		"[security]\nclients = [{name = \"a\"}]":   "cert-allowed-cn",
-		"[security]\ncert-allowed-cn = [\"a\"]":    "security.cluster-ssl-ca",
-		"[security]\ns3-endpoints = [\"ftp://x\"]": "security.s3-endpoints",
+		"[security]\nclients = [{name = \"a\"}]":      "cert-allowed-cn",
+		"[security]\ncert-allowed-cn = [\"a\"]":       "security.cluster-ssl-ca",
+		"[security]\ns3-endpoints = [\"ftp://x\"]":    "security.s3-endpoints",
+		"[proxy-protocol]\nnetworks = \"::1,*\"":      `proxy-protocol.networks "*"`,
 		`storse = 3`:                                  "unknown key storse",
 		"[raft]\nspeed = 1":                           "unknown key raft.speed",
 		`stores = 0`:                                  "stores = 0 is out of range [1, 16]",

@@ -53,6 +53,14 @@ func startGateway(
 	if err != nil {
 		return nil, err
 	}
+	generated, err := certificate.SelfSigned()
+	if err != nil {
+		return nil, err
+	}
+	proxies, err := c.ProxyProtocol.networks()
+	if err != nil {
+		return nil, err
+	}
 	audited, err := c.Log.openAudit(c.DataDir, log)
 	if err != nil {
 		return nil, err
@@ -69,7 +77,8 @@ func startGateway(
 		Addr: c.addr(MySQLPort), AdvertiseAddr: c.advertised(MySQLPort), Version: "v" + build.Version, Logger: log, GatewayID: c.gatewayID(),
 		StatusAddr: c.advertised(gatewayStatusPort), Revision: build.Revision, Instances: instances.New(cluster.PD(), secure),
 		Compatibility: c.compatibility(), ServerVersion: c.ServerVersion,
-		TLS: encryption, SkipGrantTables: c.Security.SkipGrantTable, InsecureListen: c.Security.InsecureListen,
+		TLS: encryption, AutoTLS: generated, Proxies: proxies,
+		SkipGrantTables: c.Security.SkipGrantTable, InsecureListen: c.Security.InsecureListen,
 		SlowLog: c.Log.slowLog(c.DataDir), SlowAfter: time.Duration(c.Log.SlowThreshold), Audit: audited,
 		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket, S3: c.Security.s3Policy(),
 		SharedRegionStores: sharedRegionStores, History: admin.online.activity.recorder.Load(),

@@ -81,7 +81,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		return err
 	}
 	options.Access, options.Plans, options.Functions = c.Security.access(), sqlgateway.CompilePlans, sqlgateway.Functions
-	options.Backfill = sqlgateway.ServeBackfill
+	options.Backfill, options.Files = sqlgateway.ServeBackfill, sqlgateway.ScanFiles
 	options.BackupLocations = backuptask.Locations{Dir: c.SecureFilePriv, S3: c.Security.s3Policy()}
 	defer startMaintenance(options.TLS, log)()
 	cluster, err := startCluster(starting, options)

@@ -36,6 +36,9 @@ func (f *Files) Close() error { return f.root.Close() }
 // Dir implements serverfiles.Directory.
 func (f *Files) Dir() string { return f.dir }
 
+// FS implements serverfiles.Directory.
+func (f *Files) FS() fs.FS { return f.root.FS() }
+
 // Find implements serverfiles.Directory. Relative paths are resolved against the directory.
 func (f *Files) Find(path string) ([]tabular.File, error) {
 	inside := filepath.Clean(path)

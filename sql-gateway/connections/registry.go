@@ -56,9 +56,10 @@ type Registry struct {
 	logins  map[account.Name]int64        // the number of clients by account; never 0
 	origins map[origin]*infoschema.Logins // the connections by user and host
 	live    map[*Process]struct{}
-	quiet   map[uint64]struct{} // connections whose statements are not recorded
-	lastID  uint64              // the local part of the latest connection id
-	closing bool                // new connections and logins are rejected
+	events  map[uint64]infoschema.Process // the running events
+	quiet   map[uint64]struct{}           // connections whose statements are not recorded
+	lastID  uint64                        // the local part of the latest connection id
+	closing bool                          // new connections and logins are rejected
 }
 
 // Totals are the connection counters of the gateway. They are kept up to date, so that reading them visits no connection.
@@ -74,6 +75,7 @@ func NewRegistry(digests *insight.Recorder, log *slog.Logger) *Registry {
 		log: log, digests: digests,
 		clients: make(map[uint64]*Process), live: make(map[*Process]struct{}), quiet: make(map[uint64]struct{}),
 		logins: make(map[account.Name]int64), origins: make(map[origin]*infoschema.Logins),
+		events: make(map[uint64]infoschema.Process),
 	}
 }
 
@@ -101,7 +103,7 @@ func (r *Registry) newID(gateway uint32) uint64 {
 	for {
 		r.lastID = (r.lastID + 1) % (1 << localIDBits)
 		id := uint64(gateway)<<localIDBits | r.lastID
-		if _, used := r.clients[id]; !used {
+		if _, running := r.events[id]; !running && r.clients[id] == nil {
 			return id
 		}
 	}

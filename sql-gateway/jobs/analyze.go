@@ -14,8 +14,8 @@ import (
 const (
 	// analyzeTick is how often the server looks for tables with stale statistics.
 	analyzeTick = time.Second
-	// analyzeQuiet is how long a table must have been left alone: its load is over then, probably.
-	analyzeQuiet = 3 * time.Second
+	// AnalyzeQuiet is how long a table must have been left alone: its load is over then, probably.
+	AnalyzeQuiet = 3 * time.Second
 )
 
 var errAnalyzeTime = errors.New("it took longer than tidb_max_auto_analyze_time")
@@ -36,7 +36,7 @@ func AnalyzeStale(ctx context.Context, g *session.Gateway, now time.Time) {
 	if !vars.On("tidb_enable_auto_analyze") || !vars.InWindow(now, "tidb_auto_analyze_start_time", "tidb_auto_analyze_end_time") {
 		return
 	}
-	for _, t := range g.Catalog.Stale(analyzeQuiet, vars.Decimal("tidb_auto_analyze_ratio")) {
+	for _, t := range g.Catalog.Stale(AnalyzeQuiet, vars.Decimal("tidb_auto_analyze_ratio")) {
 		if err := AnalyzeQuietly(ctx, g, t); err != nil && ctx.Err() == nil {
 			g.Log.Warn("cannot analyze table", "db", t.DB, "table", t.Name, "err", err)
 		}

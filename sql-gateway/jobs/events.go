@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/session"
 )
 
@@ -33,8 +34,11 @@ func (j *Jobs) runEvents(ctx context.Context) {
 }
 
 // RunDueEvents starts the events that became due in the interval (since, now]. Each run gets its own goroutine, on the gateway
-// that claims it first.
+// that claims it first. As in MySQL, none runs under super_read_only.
 func RunDueEvents(ctx context.Context, g *session.Gateway, since, now time.Time) {
+	if g.ReadOnly() {
+		return
+	}
 	for _, r := range g.Catalog.Current().Events() {
 		if r.Schedule.Status != "ENABLED" {
 			continue
@@ -61,7 +65,9 @@ func startRun(ctx context.Context, g *session.Gateway, r *schema.Routine, due ti
 	if !claimed {
 		return
 	}
+	end := g.Connections.BeginEvent(g.Peers.Member.Number(), r, g.Clock.Now())
 	g.Tasks.Go(func() {
+		defer end()
 		if err := executor.Guarded(func() error { return runEvent(ctx, g, r, due) }); err != nil && ctx.Err() == nil {
 			g.Log.Warn("event failed", "db", r.DB, "event", r.Name, "err", err)
 		}
@@ -81,8 +87,10 @@ func runEvent(ctx context.Context, g *session.Gateway, r *schema.Routine, due ti
 	return ses.RunEvent(ctx, r)
 }
 
-// endEvent drops an event that will not run again, or disables it if it has ON COMPLETION PRESERVE.
+// endEvent drops an event that will not run again, or disables it if it has ON COMPLETION PRESERVE. Replicas do not run the event,
+// so they learn of that from the binary log.
 func endEvent(ctx context.Context, g *session.Gateway, r *schema.Routine) error {
+	ctx = changes.WithChange(ctx, &changes.SchemaChange{Statement: &changes.Statement{DB: r.DB}})
 	if !r.Schedule.Preserve {
 		return g.Catalog.DropRoutine(ctx, r.Kind, r.DB, r.Name)
 	}

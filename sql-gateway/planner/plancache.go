@@ -119,18 +119,19 @@ func (d varDep) isCommon() bool {
 
 type recordingAuthorizer struct {
 	bind.Authorizer
-	uses *privilege.List
+	deps *planDeps
 }
 
 // recordUses makes ctx record what it authorizes.
 func (w *planDeps) recordUses(ctx *bind.Context) {
 	if ctx.Authorizer != nil {
-		ctx.Authorizer = recordingAuthorizer{ctx.Authorizer, &w.uses}
+		ctx.Authorizer = recordingAuthorizer{ctx.Authorizer, w}
 	}
 }
 
 func (a recordingAuthorizer) Authorize(u privilege.Use) error {
-	a.uses.Add(u)
+	a.deps.uses.Add(u)
+	a.deps.singleUse = a.deps.singleUse || u.Files // files and their columns change without notice
 	return a.Authorizer.Authorize(u)
 }
 
@@ -268,6 +269,7 @@ func OptimizeReusable(ctx *bind.Context, stmt ast.Node, try Trial) (*Plan, *Reus
 	if _, ok := ctx.Vars.(SessionVars); ok {
 		r.vars = slices.DeleteFunc(r.vars, varDep.isCommon)
 	}
+	r.singleUse = r.singleUse || p.Contested
 	if r.singleUse || r.countedMany && !readsFirstRows(p.Query) || warningCount(ctx) != warningsBefore || r.readsVirtualTable() {
 		r = nil
 	}

@@ -103,8 +103,21 @@ func planQuery(ctx *bind.Context, stmt ast.ResultSetNode, try Trial) (*Plan, err
 	if ctx.Stored {
 		keepDigits(b)
 	}
+	var instants bind.Instants
+	if ctx.Exported {
+		instants = addAllInstants(b)
+	}
 	q, err := plan(b, try)
-	return &Plan{Query: q}, err
+	return &Plan{Query: q, Instants: instants}, err
+}
+
+// addAllInstants adds the UTC values of all TIMESTAMPs in the output.
+func addAllInstants(b *bind.Bound) bind.Instants {
+	positions := make([]int, len(b.Cols))
+	for i := range positions {
+		positions[i] = i
+	}
+	return b.AddInstants(positions)
 }
 
 // planInsert plans the query of an INSERT ... SELECT. See bind.InsertSource.
@@ -114,11 +127,8 @@ func planInsert(ctx *bind.Context, stmt *ast.InsertStmt, try Trial) (*Plan, erro
 		return nil, err
 	}
 	keepDigits(b)
-	positions := make([]int, len(b.Cols))
-	for i := range positions {
-		positions[i] = i
-	}
-	instants, calls := b.AddInstants(positions), b.Calls()
+	b.Changes = true
+	instants, calls := addAllInstants(b), b.Calls()
 	q, err := plan(b, try)
 	if err != nil {
 		return nil, err
@@ -142,6 +152,7 @@ func planChange(c *bind.Change, err error, try Trial) (*Plan, error) {
 		return nil, err
 	}
 	calls := c.Rows.Calls()
+	c.Rows.Changes = true
 	q, err := plan(c.Rows, try)
 	if err != nil {
 		return nil, err
@@ -166,8 +177,9 @@ func newOptimizer(b *bind.Bound) *optimizer {
 		paths.CountWith(b.Context.Keys.CountKeys)
 	}
 	paths.AssumesLowHandles = b.Context.AssumesLowHandles
-	changes := b.Context.Expr.Flags&(dag.FlagInInsert|dag.FlagInUpdateOrDelete) != 0
-	paths.LocksRanges = b.Context.RangeLocks && (b.Locks || changes || b.Context.LocksSources)
+	changes := b.Changes || b.Context.Expr.Flags&(dag.FlagInInsert|dag.FlagInUpdateOrDelete) != 0
+	paths.LocksSources = changes || b.Context.LocksSources
+	paths.LocksRanges = b.Context.RangeLocks && (b.Locks || paths.LocksSources)
 	r := &rewrite.Rewriter{Builder: b.Exprs, Finder: paths, Hints: b.Hints, Underestimate: b.Context.Underestimate}
 	if b.Context.Records != nil {
 		r.Records = b.Context.Records.SampleRecords
@@ -231,7 +243,7 @@ func planBound(b *bind.Bound, try Trial) (*exec.Query, error) {
 		return nil, err
 	}
 	q.Shared, q.Root, q.Parameters = o.shared, p, b.Exprs.Params
-	q.Optimistic, q.LowHandles = o.JoinedFallible, o.LowHandles
+	q.Optimistic, q.LowHandles, q.Contested = o.JoinedFallible, o.LowHandles, o.Contested
 	q.Restartable = !b.Locks && !b.Exprs.Acts && len(b.Exprs.Functions) == 0 && exec.ChecksBeforeFirstRow(p)
 	for _, p := range q.Plans() {
 		for _, warning := range o.physical.UnusedVectorIndexes(p) {
@@ -276,12 +288,15 @@ func (o *optimizer) optimize(query logical.Node, cols []*scalar.Column) (physica
 	if n, err = o.Rewrite(n, cols); err != nil {
 		return nil, err
 	}
+	if n, err = o.materializeFiles(n, false); err != nil {
+		return nil, err
+	}
 	o.Known[query] = o.Estimate(n) // for others that refer to it
 	p, err := o.physical.Plan(n)
 	if err != nil {
 		return nil, err
 	}
-	p = o.physical.Distribute(o.physical.Arrange(p, cols))
+	p = o.physical.Distribute(o.physical.Pace(o.physical.Arrange(p, cols)))
 	o.Validator.Check("the choice of operators", func() error { return physical.Validate(p, cols, logical.FreeColumns(n)) })
 	return p, o.Validator.Err()
 }

@@ -20,10 +20,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/sql-gateway/jobs"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // login opens one connection as user. params holds DSN parameters, including the leading question mark.
@@ -68,11 +70,7 @@ func tryExec(t *testing.T, conn *sql.Conn, text string, args ...any) error {
 	return err
 }
 
-func queryString(t *testing.T, conn *sql.Conn, text string) (out string) {
-	t.Helper()
-	require.NoError(t, conn.QueryRowContext(t.Context(), text).Scan(&out), text)
-	return out
-}
+var queryString = sqltest.Value[string]
 
 // TestLogins logs in with both authentication plugins, with a correct, wrong and empty password, and to locked, expired and unknown
 // accounts.
@@ -141,8 +139,7 @@ func TestRevokeTakesEffect(t *testing.T) {
 	mustExec(t, db, "insert into t values (1, 2)")
 	mustExec(t, db, "create view v as select a from t")
 	mustExec(t, db, "create user worker")
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	name := sqltest.Value[string](t, db, "select database()")
 	mustExec(t, db, "grant select, insert on "+name+".* to worker")
 	for _, s := range []*Server{serverOf(t), other} {
 		conn := mustLogin(t, s, "worker", "", name)
@@ -192,8 +189,7 @@ func TestReadOnly(t *testing.T) {
 	mustExec(t, db, "create table t (a int)")
 	mustExec(t, db, "create user writer")
 	mustExec(t, db, "grant all on `"+"db\\_%"+"`.* to writer")
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	name := sqltest.Value[string](t, db, "select database()")
 	writer := mustLogin(t, serverOf(t), "writer", "", name)
 	require.NoError(t, tryExec(t, writer, "insert into t values (1)"))
 	mustExec(t, db, "set global read_only = on")
@@ -203,6 +199,35 @@ func TestReadOnly(t *testing.T) {
 	mustExec(t, db, "set global super_read_only = on")
 	_, err := db.Exec("create user two")
 	requireCode(t, 1290, err)
+}
+
+// Once super_read_only is on, a statement that began earlier does not commit, and no event runs.
+func TestSuperReadOnlyEndsAllWrites(t *testing.T) {
+	parallel(t)
+	db := open(t, "")
+	mustExec(t, db, "create table t (a int)")
+	mustExec(t, db, "create event later on schedule every 1 hour starts '2040-01-01 01:00:00' do insert into t values (7)")
+	name := sqltest.Value[string](t, db, "select database()")
+	admin := mustLogin(t, serverOf(t), "root", "", name)
+	require.Equal(t, "1", queryString(t, admin, "select get_lock('gate', 0)"))
+	writer, result := mustLogin(t, serverOf(t), "root", "", name), make(chan error)
+	go func() {
+		result <- tryExec(t, writer, "insert into t select get_lock('begun', 0) + get_lock('gate', 600)")
+	}()
+	require.Eventually(t, func() bool {
+		return queryString(t, admin, "select is_free_lock('begun')") == "0"
+	}, time.Minute, time.Millisecond)
+
+	mustExec(t, db, "set global super_read_only = on")
+	defer mustExec(t, db, "set global read_only = off")
+	require.NoError(t, tryExec(t, admin, "do release_lock('gate')"))
+	requireCode(t, 1290, <-result)
+	due := time.Date(2040, 1, 1, 1, 0, 0, 0, time.Local)
+	jobs.RunDueEvents(t.Context(), serverOf(t).gw, due.Add(-time.Minute), due)
+	mustExec(t, db, "set global read_only = off")
+	jobs.RunDueEvents(t.Context(), serverOf(t).gw, due.Add(-time.Minute), due) // the first call has not claimed the run
+	hasRun := func() bool { return queryString(t, admin, "select count(*) from t") == "1" }
+	require.Eventually(t, hasRun, time.Minute, time.Millisecond)
 }
 
 // Passwords and their hashes do not appear in statement summaries, the slow log or the process list.
@@ -222,22 +247,11 @@ func TestPasswordsAreRedacted(t *testing.T) {
 		mustExec(t, db, text)
 	}
 	for _, table := range []string{"statements_summary", "slow_query", "processlist"} {
-		rows, err := db.Query("select * from information_schema." + table)
-		require.NoError(t, err)
-		cols, err := rows.Columns()
-		require.NoError(t, err)
-		for rows.Next() {
-			vals := make([]any, len(cols))
-			for i := range vals {
-				vals[i] = new(sql.RawBytes)
-			}
-			require.NoError(t, rows.Scan(vals...))
-			for _, v := range vals {
-				text := string(*v.(*sql.RawBytes))
+		for _, row := range sqltest.Query(t, db, "select * from information_schema."+table).Texts("") {
+			for _, text := range row {
 				require.False(t, strings.Contains(text, "hunter2") || strings.Contains(text, hash[1:]), "%s: %s", table, text)
 			}
 		}
-		require.NoError(t, rows.Err())
 	}
 }
 
@@ -331,13 +345,10 @@ func TestStatementsWithoutPrivileges(t *testing.T) {
 	db := openAdmin(t, "nothing")
 	mustExec(t, db, "create user nothing")
 	conn := mustLogin(t, serverOf(t), "nothing", "", "")
-	for _, text := range []string{
+	sqltest.Exec(t, conn,
 		"select 1", "set @a = 1", "begin", "commit", "show variables", "show grants", "set role none", "do 1", "show databases",
 		"select * from information_schema.tables", "select current_role()", "show warnings", "set names utf8mb4",
-		"show processlist", "alter user user() identified by 'x'",
-	} {
-		require.NoError(t, tryExec(t, conn, text), text)
-	}
+		"show processlist", "alter user user() identified by 'x'")
 	require.Equal(t, "information_schema,performance_schema",
 		queryString(t, conn, "select group_concat(schema_name) from information_schema.schemata"))
 	name := serverOf(t).catalog.Accounts().Match("nothing", "127.0.0.1").Name
@@ -360,8 +371,7 @@ func TestPrivilegeRecheckDoesNotAllocate(t *testing.T) {
 	db := openAdmin(t, "reader")
 	mustExec(t, db, "create table t (a int primary key)")
 	mustExec(t, db, "create user reader")
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	name := sqltest.Value[string](t, db, "select database()")
 	mustExec(t, db, "grant select on "+name+".* to reader")
 	node := parseStatement(t, "select a from t where a = ?")
 	for _, user := range []string{"root", "reader"} {
@@ -386,8 +396,7 @@ func TestColumnPrivilegesCannotBeBypassed(t *testing.T) {
 	mustExec(t, db, "create table mine (a int primary key, b int)")
 	mustExec(t, db, "insert into s values (1, 42)")
 	mustExec(t, db, "create user curious")
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	name := sqltest.Value[string](t, db, "select database()")
 	mustExec(t, db, "grant select (a) on "+name+".s to curious")
 	mustExec(t, db, "grant all on "+name+".mine to curious")
 	mustExec(t, db, "grant create temporary tables on "+name+".* to curious")
@@ -469,8 +478,7 @@ func TestExtendedViewPrivileges(t *testing.T) {
 		_, err := user.ExecContext(t.Context(), "select * from v")
 		requireCode(t, mysql.ErrViewInvalid, err)
 		mustExec(t, db, "alter sql security definer view v as select a from "+from)
-		_, err = user.ExecContext(t.Context(), "select * from v")
-		require.NoError(t, err)
+		sqltest.Exec(t, user, "select * from v")
 	}
 }
 
@@ -479,8 +487,7 @@ func TestRequiredPrimaryKeyOfLike(t *testing.T) {
 	parallel(t)
 	const codePrimaryKeyRequired = 3750
 	db := openAdmin(t, "copier")
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	name := sqltest.Value[string](t, db, "select database()")
 	mustExec(t, db, "create table keyless (a int)")
 	mustExec(t, db, "create user copier")
 	mustExec(t, db, "grant create, create temporary tables on "+name+".* to copier")

@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // alterWriter modifies its own disjoint set of rows in t(id, a, b, c), and tracks their expected values.
@@ -55,8 +57,7 @@ func TestAlterUnderWrites(t *testing.T) {
 	const writers, rows = 3, 20000
 	db := open(t, "")
 	mustExec(t, db, "create table t (id int primary key, a int, b varchar(30), c int, key (a))")
-	var schema string
-	require.NoError(t, db.QueryRow("select database()").Scan(&schema))
+	schema := sqltest.Value[string](t, db, "select database()")
 	gateways := []*Server{serverOf(t), secondGateway(t)}
 	var list []*alterWriter
 	for n := range writers {
@@ -108,15 +109,12 @@ func TestAlterUnderWrites(t *testing.T) {
 		}
 	}
 	got := map[int]string{}
-	res, err := db.Query("select id, concat_ws(' ', a, b, c) from t")
-	require.NoError(t, err)
-	for res.Next() {
+	for scan := range sqltest.Each(t, db, "select id, concat_ws(' ', a, b, c) from t") {
 		var id int
 		var row string
-		require.NoError(t, res.Scan(&id, &row))
+		scan(&id, &row)
 		got[id] = row
 	}
-	require.NoError(t, res.Err())
 	require.Equal(t, want, got)
 	var name, op, kind, text string
 	require.NoError(t, db.QueryRow("check table t").Scan(&name, &op, &kind, &text))

@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // jobTest is a running ALTER TABLE that cannot finish while the transaction of holder uses the table.
@@ -41,13 +42,10 @@ func tryJob(t *testing.T, c *client, clause string) *jobTest {
 	j := &jobTest{holder: connect(t, serverOf(t))}
 	db := "job_" + strings.ToLower(strings.ReplaceAll(t.Name(), "/", "_"))
 	before := latestJob(t, db)
-	for _, text := range []string{
-		"drop database if exists " + db, "create database " + db, "use " + db, "set cte_max_recursion_depth = 20000",
+	sqltest.Exec(t, j.holder,
+		"drop database if exists "+db, "create database "+db, "use "+db, "set cte_max_recursion_depth = 20000",
 		"create table t (id int primary key, a int, b varchar(20))",
-		"insert into t with recursive n (i) as (select 1 union all select i + 1 from n where i < 12000) select i, i, 'x' from n",
-	} {
-		j.holder.exec(t, text)
-	}
+		"insert into t with recursive n (i) as (select 1 union all select i + 1 from n where i < 12000) select i, i, 'x' from n")
 	c.exec(t, "use "+db)
 	j.failed = c.start(t, "alter table t "+clause)
 	require.Eventually(t, func() bool {

@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // TestCheckInvertedIndexes deletes one entry each of a FULLTEXT index and a multi-valued index directly in the store. CHECK TABLE
@@ -22,16 +23,12 @@ import (
 func TestCheckInvertedIndexes(t *testing.T) {
 	parallel(t)
 	db := open(t, "")
-	for _, stmt := range []string{
+	sqltest.Exec(t, db,
 		"create table t (id int primary key, j json, b text, unique key a ((cast(j as unsigned array))), fulltext f (b))",
-		`insert into t values (1, '[1, 2, 2]', 'one word'), (2, '3', 'two words'), (3, null, null)`,
-	} {
-		mustExec(t, db, stmt)
-	}
+		`insert into t values (1, '[1, 2, 2]', 'one word'), (2, '3', 'two words'), (3, null, null)`)
 	require.Equal(t, []string{"status: OK"}, checkMessages(t, db, "check table t"))
 
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	name := sqltest.Value[string](t, db, "select database()")
 	tbl, err := serverOf(t).Catalog().Current().Table(name, "t")
 	require.NoError(t, err)
 	ctx := context.Background()

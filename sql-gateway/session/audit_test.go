@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // memoryLog is an in-memory log. It is safe for concurrent use: mu guards text.
@@ -62,14 +63,11 @@ func TestAudit(t *testing.T) {
 	srv, audited, _, _ := startLoggingGateway(t)
 	root, err := login(t, srv, "root", "", "", "")
 	require.NoError(t, err)
-	for _, text := range []string{
+	sqltest.Exec(t, root,
 		"create user clerk identified by 'right' comment 'about him'", "create database if not exists audited",
 		"create table audited.t (a int default 42)",
 		"select 1", "insert into audited.t values (7)", "set @a = 1", "set global max_connections = 0",
-		"grant select (a) on audited.t to clerk",
-	} {
-		require.NoError(t, tryExec(t, root, text), text)
-	}
+		"grant select (a) on audited.t to clerk")
 	_, err = login(t, srv, "clerk", "wrong", "", "")
 	require.Error(t, err)
 	clerk, err := login(t, srv, "clerk", "right", "audited", "")
@@ -163,7 +161,7 @@ func TestSecretsNeverReachLogs(t *testing.T) {
 	slowText, err := os.ReadFile(slow)
 	require.NoError(t, err)
 	outputs := map[string]string{"audit log": audited.String(), "log": logged.String(), "slow log": string(slowText)}
-	other := asRoot(t, db)
+	other := sqltest.Connect(t, db)
 	for _, table := range []string{
 		"information_schema.statements_summary", "information_schema.cluster_processlist", "information_schema.slow_query", "mysql.user",
 	} {

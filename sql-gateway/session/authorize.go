@@ -35,7 +35,9 @@ func (s *Session) authorize(ctx context.Context, st *statement) error {
 // checkWrite rejects a writing statement if the server or the transaction is read-only. For one that may turn out to change only
 // temporary tables it sets st.readOnly instead, and tables.Table or schemaChange.run decides.
 func (s *Session) checkWrite(st *statement) error {
-	st.readOnly = nil
+	if st.readOnly = nil; st.exports != nil {
+		return s.checkExport()
+	}
 	accounts := effect.ChangesAccounts(st.node)
 	switch st.effect {
 	case effect.ReadsRows, effect.WritesRows, effect.DefinesSchema:

@@ -2,12 +2,14 @@ package session_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/jobs"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 func TestAutoAnalyze(t *testing.T) {
@@ -73,12 +75,18 @@ func TestAutoAnalyzeVariables(t *testing.T) {
 		const form = "'15:04 +0000'"
 		exec("SET GLOBAL tidb_auto_analyze_start_time = " + in(from).Format(form) + ", GLOBAL tidb_auto_analyze_end_time = " + in(to).Format(form))
 	}
-	require.EqualValues(t, 200, changed(in(12)), "switched off")
-	window(5, 7)
 	exec("SET GLOBAL tidb_auto_analyze_ratio = 0.1")
-	exec("SET GLOBAL tidb_enable_auto_analyze = ON")
-	require.EqualValues(t, 200, changed(in(12)), "not at this time of day")
 	window(5, 14)
+	// The table is due once nothing has been written for a while. A look for another share makes the next one consider it again.
+	isDue := func() bool {
+		due := serverOf(t).catalog.Stale(jobs.AnalyzeQuiet, 0.1)
+		serverOf(t).catalog.Stale(jobs.AnalyzeQuiet, 1)
+		return slices.ContainsFunc(due, func(d *schema.Table) bool { return d.ID == table.ID })
+	}
+	require.Eventually(t, isDue, time.Minute, 100*time.Millisecond)
+	require.EqualValues(t, 200, changed(in(12)), "switched off")
+	exec("SET GLOBAL tidb_enable_auto_analyze = ON")
+	require.EqualValues(t, 200, changed(in(16)), "not at this time of day")
 	require.Eventually(t, func() bool { return changed(in(12)) == 0 }, time.Minute, 100*time.Millisecond, "a fifth of the rows has changed")
 }
 

@@ -27,6 +27,9 @@ func (e *execution) backUpOrRestore(stmt, as *ast.BRIEStmt) (*result, error) {
 		return nil, err
 	}
 	if stmt.Kind == ast.BRIEKindRestore {
+		if err := s.readOnlyServer(); err != nil {
+			return nil, err
+		}
 		release, err := e.shareInstance()
 		if err != nil {
 			return nil, err

@@ -21,7 +21,7 @@ func (e *execution) begin() error {
 			return err
 		}
 	}
-	e.reads.Access, e.rerunnable = txn.NewAccess(e.reads.Intent), e.isRerunnable()
+	e.reads.Access, e.rerunnable = txn.NewAccess(e.reads.Purpose), e.isRerunnable()
 	if !txn.Inner() || e.effect != effect.WritesRows && !isQuery(e.node) {
 		txn.RecordAction(transaction.NextStatement)
 	}
@@ -44,9 +44,9 @@ func (e *execution) begin() error {
 		}
 	}
 	if txn.AwaitsFirstQuery() { // the search of the syntax tree is needless otherwise
-		e.reads.Intent = e.intentOfSyntax()
+		e.reads.Purpose = e.purposeOfSyntax()
 	}
-	if err := txn.BeginStatement(e.ctx, e.reads.Intent); err != nil {
+	if err := txn.BeginStatement(e.ctx, e.reads.Purpose); err != nil {
 		return err
 	}
 	return (staleRead{e}).open()
@@ -76,8 +76,8 @@ func (e *execution) open() (err error) {
 	return nil
 }
 
-// intentOfSyntax returns the intent of a statement other than DML before it is planned.
-func (e *execution) intentOfSyntax() transaction.Intent {
+// purposeOfSyntax returns the purpose of a statement other than DML before it is planned.
+func (e *execution) purposeOfSyntax() transaction.Purpose {
 	switch {
 	case e.effect != effect.ReadsRows && (e.s.txn.Inner() || !astutil.Contains(e.node, func(*ast.SubqueryExpr) bool { return true })):
 		return transaction.Incidental

@@ -89,7 +89,8 @@ func (src source) Replicas() []binlog.Replica { return src.e.s.gw.Connections.Re
 // logClient describes the session's client as a reader of the binary log.
 func (s *Session) logClient() binlog.Client {
 	return binlog.Client{
-		Library: s.conn.Attributes()["_client_name"], Registered: s.process.IsRegisteredReplica(),
-		Variable: func(name string) (string, bool) { return s.userVar(name).text() },
+		Library: s.conn.Attributes()["_client_name"], Version: s.conn.Attributes()["_client_version"],
+		Registered: s.process.IsRegisteredReplica(),
+		Variable:   func(name string) (string, bool) { return s.userVar(name).text() },
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // flushCounter counts the flushes that the test server's client sends.
@@ -140,19 +141,7 @@ func (p *bulkPair) content(name string) (out []string) {
 		"select count(*), sum(k) from %s force index (k) where k > -1000000000",
 		"select count(*), sum(crc32(v)) from %s force index (v) where v >= ''",
 	} {
-		var cols [5]sql.NullString
-		rows, err := p.conn[name].QueryContext(context.Background(), fmt.Sprintf(q, name))
-		require.NoError(p.t, err)
-		require.True(p.t, rows.Next())
-		names, err := rows.Columns()
-		require.NoError(p.t, err)
-		dst := make([]any, len(names))
-		for i := range dst {
-			dst[i] = &cols[i]
-		}
-		require.NoError(p.t, rows.Scan(dst...))
-		require.NoError(p.t, rows.Close())
-		out = append(out, fmt.Sprint(cols))
+		out = append(out, fmt.Sprint(sqltest.Query(p.t, p.conn[name], fmt.Sprintf(q, name)).First(p.t).Rows[0]))
 	}
 	return out
 }

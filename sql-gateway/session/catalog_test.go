@@ -5,22 +5,21 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // The tables about roles and attributes show an account its own roles, and nothing about other accounts.
 func TestRoleTables(t *testing.T) {
 	parallel(t)
 	db := openAdmin(t, "holder", "outer_role", "inner_role", "idle_role", "foreign_role")
-	for _, stmt := range []string{
+	sqltest.Exec(t, db,
 		`create user holder attribute '{"a": 1}'`, "create role outer_role, inner_role, idle_role, foreign_role",
 		"create table t (a int, b int)", "create procedure p() select 1",
 		"grant select, insert on t to inner_role", "grant update (b) on t to outer_role with grant option",
 		"grant execute on procedure p to outer_role", "grant delete on t to idle_role, foreign_role",
 		"grant inner_role to outer_role", "grant outer_role to holder with admin option", "grant idle_role to holder",
-		"set default role outer_role to holder",
-	} {
-		mustExec(t, db, stmt)
-	}
+		"set default role outer_role to holder")
 	holder := mustLogin(t, serverOf(t), "holder", "", "information_schema")
 	for query, want := range map[string][]string{
 		"select * from enabled_roles": {"outer_role|%|YES|NO"},
@@ -41,16 +40,12 @@ func TestRoleTables(t *testing.T) {
 func TestViewsInCatalogOfRestrictedAccount(t *testing.T) {
 	parallel(t)
 	db := openAdmin(t, "viewer")
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
-	for _, stmt := range []string{
+	name := sqltest.Value[string](t, db, "select database()")
+	sqltest.Exec(t, db,
 		"create user viewer", "create table t (a int, b int)", "create table open (c int)",
 		"create function f() returns date deterministic return '2020-01-01'",
 		"create sql security invoker view v as select a, b, f() as d from t, open", "alter table t modify a bigint",
-		"grant select (a, d) on v to viewer", "grant select on open to viewer",
-	} {
-		mustExec(t, db, stmt)
-	}
+		"grant select (a, d) on v to viewer", "grant select on open to viewer")
 	viewer := mustLogin(t, serverOf(t), "viewer", "", name)
 	require.Equal(t, []string{"a|bigint", "d|date"}, lines(t, viewer,
 		"select column_name, data_type from information_schema.columns where table_schema = database() and table_name = 'v' order by 1"))

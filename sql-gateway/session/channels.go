@@ -1,14 +1,26 @@
 package session
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 )
+
+// setAndWarnChannels runs SET. If that ends super_read_only, it warns all channels, because local writes are possible from then on.
+func (e *execution) setAndWarnChannels(stmt *dialect.SetStmt) error {
+	wasReadOnly := e.s.gw.ReadOnly()
+	err := e.s.gw.Globals.Set(e.ctx, stmt, setTarget{e})
+	if wasReadOnly && !e.s.gw.ReadOnly() {
+		return cmp.Or(err, e.warnChannels(replica.MadeWritable, []schema.TableName{{}}))
+	}
+	return err
+}
 
 // warnChannelsOfRemoval warns the channels that replicate into what a local DROP DATABASE, DROP TABLE or TRUNCATE TABLE removes.
 func (e *execution) warnChannelsOfRemoval() error {

@@ -48,7 +48,9 @@ type charsetCache struct {
 func (s *Session) VectorsAsText() bool { return s.vars.At(sysvar.ScreeVectorsAsText).On }
 
 // ResultsInOwnCharsets implements wire.Session.
-func (s *Session) ResultsInOwnCharsets() bool { return s.vars.Compatibility() == compat.MySQL }
+func (s *Session) ResultsInOwnCharsets() bool {
+	return s.vars.Compatibility().Has(compat.RecodesBinaryNames)
+}
 
 // ResultCollation implements wire.Session.
 func (s *Session) ResultCollation() uint16 {
@@ -95,7 +97,7 @@ func (s *Session) fromClient(text string) string {
 func (s *Session) checkDecodable(text, connection string) error {
 	client := s.vars.At(sysvar.CharacterSetClient).Text
 	if (client == "binary") == (connection == "binary") || isUTF8(client) || isUTF8(connection) ||
-		s.vars.Compatibility() != compat.MySQL || syntax.IsASCII(text) {
+		!s.vars.Compatibility().Has(compat.RefusesUndecodable) || syntax.IsASCII(text) {
 		return nil
 	}
 	return sqlerr.NotSupported("non-ASCII text with character_set_client = %s, character_set_connection = %s", client, connection)
@@ -127,7 +129,7 @@ func (p *prepared) paramsFromClient(params []wire.Param) {
 // pinnedCollation returns the connection's collation at preparation, which the statement keeps in MySQL mode. Otherwise
 // it returns "".
 func (p *prepared) pinnedCollation() string {
-	if p.s.vars.Compatibility() != compat.MySQL {
+	if !p.s.vars.Compatibility().Has(compat.PinsCollation) {
 		return ""
 	}
 	return p.kept.key.collation
@@ -159,7 +161,7 @@ func (s *Session) nameFromClient(name string) string {
 // statementText returns a variable as the text of a statement. In MySQL mode, a binary connection takes its bytes.
 func (s *Session) statementText(v userVar) string {
 	text := v.val.AppendText(nil, v.ft)
-	if s.vars.At(sysvar.CollationConnection).Text == "binary" && s.vars.Compatibility() == compat.MySQL {
+	if s.vars.At(sysvar.CollationConnection).Text == "binary" && s.vars.Compatibility().Has(compat.RecodesBinaryNames) {
 		if set := charset.Find(v.ft.GetCharset()); set != nil && !set.Native() {
 			text, _ = set.AppendEncoded(nil, text)
 		}

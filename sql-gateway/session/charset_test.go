@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // Clients with other character sets send and receive text in their own encoding, including names, parameters and binary data.
@@ -44,9 +46,7 @@ func TestClientCharsets(t *testing.T) {
 			require.NoError(t, rows.Err())
 			require.Equal(t, 3, n)
 			exec("set names utf8mb4")
-			var s string
-			require.NoError(t, conn.QueryRowContext(context.Background(), "select s from t limit 1").Scan(&s))
-			require.Equal(t, c.utf8, s)
+			require.Equal(t, c.utf8, sqltest.Value[string](t, conn, "select s from t limit 1"))
 			_, err = conn.ExecContext(context.Background(), "select * from `"+c.utf8+"`")
 			require.ErrorContains(t, err, c.utf8)
 		})
@@ -62,9 +62,7 @@ func TestInvalidBytesInClientCharset(t *testing.T) {
 	mustExec(t, execer{conn}, "create table t (b blob, s varchar(9))")
 	mustExec(t, execer{conn}, "set names gbk")
 	mustExec(t, execer{conn}, "insert into t (b) values ('\xff\xd8\xff\\0')")
-	var hex string
-	require.NoError(t, conn.QueryRowContext(context.Background(), "select hex(b) from t").Scan(&hex))
-	require.Equal(t, "FFD8FF00", hex)
+	require.Equal(t, "FFD8FF00", sqltest.Value[string](t, conn, "select hex(b) from t"))
 	_, err = conn.ExecContext(context.Background(), "insert into t (s) values ('\xff')")
 	requireCode(t, 1366, err)
 }

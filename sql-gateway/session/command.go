@@ -21,7 +21,7 @@ func (e command) run() error {
 	case *ast.UseStmt:
 		return e.s.use(stmt.DBName)
 	case *dialect.SetStmt:
-		return e.s.gw.Globals.Set(e.ctx, stmt, setTarget{e.execution})
+		return e.setAndWarnChannels(stmt)
 	case *ast.SetConfigStmt:
 		return e.setConfig(stmt)
 	case *ast.DoStmt:
@@ -146,5 +146,8 @@ func (e command) kill(stmt *ast.KillStmt) error {
 			return connections.NoSuchThread(0)
 		}
 	}
-	return e.s.kill(id, stmt.Query)
+	if err := e.s.kill(id, stmt.Query); err != nil || id != e.s.id {
+		return err
+	}
+	return sqlerr.ErrKilled // this statement is the one that it has interrupted
 }

@@ -16,11 +16,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
+	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // schemaChange is the execution of a statement that changes the schema: what package ddl asks of the session.
@@ -80,12 +83,24 @@ func (c schemaChange) SetDB(name string) { c.s.setDB(name) }
 func (c schemaChange) Plan(query ast.ResultSetNode, view *bind.ViewNames) (*planner.Plan, error) {
 	e := c.s.newExecution(c.ctx, c.statement, c.m, nil, 1)
 	with := e.planContext()
-	with.NewView, with.DeclaresColumns = view, view == nil && c.s.vars.Compatibility() == compat.MySQL
+	with.NewView, with.DeclaresColumns = view, view == nil && c.s.vars.Compatibility().Has(compat.DeclaresResults)
 	p, err := e.optimize(with, query)
+	if err != nil && view != nil && e.files != nil && e.files.Failed && c.ctx.Err() == nil && c.namesAllColumns() {
+		c.s.warn("Warning", clienterr.Code(c.ctx, err), "The view's files cannot be read, so its columns are text: "+err.Error())
+		with.Files = &bind.UnopenedFiles{Printed: query}
+		p, err = e.optimize(with, query)
+	}
 	if err != nil {
 		return nil, cmp.Or(e.variableErr, err)
 	}
 	return p.Plan, nil
+}
+
+// namesAllColumns reports whether a view has a column list and no wildcard, like those that Scree prints for a replica or a dump.
+// It then needs no files to be defined. They may be elsewhere or gone, which must not stop such a copy.
+func (c schemaChange) namesAllColumns() bool {
+	view, ok := c.node.(*dialect.CreateViewStmt)
+	return ok && len(view.Cols) > 0 && !astutil.Contains(view.Select, func(f *ast.SelectField) bool { return f.WildCard != nil })
 }
 
 // Insert implements ddl.Session.
@@ -131,11 +146,30 @@ func (c schemaChange) Eval(x ast.ExprNode) (datum.Datum, *tipb.FieldType, error)
 // Timestamp implements ddl.Session.
 func (c schemaChange) Timestamp(x ast.ExprNode) (uint64, error) { return evaluator(c).timestamp(x) }
 
+// creator returns the account that creates routines, and its privileges. No source logs the grant to it, so a replica makes that
+// for the account that has run the statement.
+func (c schemaChange) creator() (account.Name, *account.Access) {
+	set, invoker := c.s.gw.Catalog.Accounts(), c.s.invoker
+	switch {
+	case !c.s.replicates || set.Get(invoker.Name) == nil:
+		return c.s.account, c.s.access()
+	case invoker.rolesChecked:
+		return invoker.Name, set.Access(invoker.Name, nil)
+	}
+	return invoker.Name, set.Access(invoker.Name, c.s.loginRoles(set, invoker.Name))
+}
+
+// NeedsGrant implements ddl.Session.
+func (c schemaChange) NeedsGrant(kind, db, name string) bool {
+	_, access := c.creator()
+	return c.s.gw.Globals.On("automatic_sp_privileges") && access.Routine(kind, db, name)&account.OnRoutine != account.OnRoutine
+}
+
 // GrantRoutine implements ddl.Session.
 func (c schemaChange) GrantRoutine(ctx context.Context, r *schema.Routine) {
-	if c.s.access().Routine(r.Kind, r.DB, r.Name)&account.OnRoutine != account.OnRoutine {
-		c.changeGrants(ctx, mysql.ErrProcAutoGrantFail, func(d *account.Draft) error { return d.OwnRoutine(r.Kind, r.DB, r.Name) })
-	}
+	creator, _ := c.creator()
+	grant := func(d *account.Draft) error { return d.OwnRoutine(creator, r.Kind, r.DB, r.Name) }
+	c.changeGrants(ctx, mysql.ErrProcAutoGrantFail, grant)
 }
 
 // RevokeRoutine implements ddl.Session.

@@ -141,9 +141,9 @@ func formerDefinition(past *schema.Snapshot, def *schema.Table) *schema.Table {
 	}
 }
 
-// changesOrLocks reports whether the statement changes or locks rows. Unlike Intent.Locks, it is known before planning.
+// changesOrLocks reports whether the statement changes or locks rows. Unlike Purpose.Locks, it is known before planning.
 func (e *execution) changesOrLocks() bool {
-	if e.reads.Intent.Locks() || e.s.txn.LocksReads() {
+	if e.reads.Purpose.Locks() || e.s.txn.LocksReads() {
 		return true
 	}
 	return astutil.Contains(e.node, func(s *ast.SelectStmt) bool {

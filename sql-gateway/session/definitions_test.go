@@ -8,6 +8,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // ddlTest has a transaction, and another connection that alters table t while it is open.
@@ -20,13 +22,10 @@ type ddlTest struct {
 func newDDLTest(t *testing.T) *ddlTest {
 	d := &ddlTest{t: t, txn: connect(t, serverOf(t)), other: connect(t, serverOf(t))}
 	d.db = fmt.Sprint("ddl_", d.txn.id)
-	for _, text := range []string{
-		"create database " + d.db, "use " + d.db,
+	sqltest.Exec(t, d.other,
+		"create database "+d.db, "use "+d.db,
 		"create table t (id int primary key, a int, b varchar(20), j json)", "create table other (id int primary key, n int)",
-		"insert into t values (1, 10, 'one', '[1]'), (2, 20, 'two', '[2]')", "insert into other values (1, 0)",
-	} {
-		d.other.exec(t, text)
-	}
+		"insert into t values (1, 10, 'one', '[1]'), (2, 20, 'two', '[2]')", "insert into other values (1, 0)")
 	d.txn.exec(t, "use "+d.db)
 	return d
 }

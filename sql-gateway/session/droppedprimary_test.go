@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // lockLeaver dials stores that leave the keys of one table locked when asked to commit them, as if the gateway had stopped.
@@ -52,14 +53,10 @@ func TestCommitOutlivesItsPrimaryKey(t *testing.T) {
 	cfg := serverOf(t).cfg
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	gateway, db := startGateway(t, cfg), open(t, "")
-	var home string
-	require.NoError(t, db.QueryRow("select database()").Scan(&home))
+	home := sqltest.Value[string](t, db, "select database()")
 	conn := connect(t, gateway)
 	exec := func(statements ...string) {
-		for _, text := range statements {
-			_, err := conn.ExecContext(t.Context(), text)
-			require.NoError(t, err, text)
-		}
+		sqltest.Exec(t, conn, statements...)
 	}
 	exec("use "+home, "create table kept (id int primary key, v longblob)", "split table kept by (1000)")
 	kept, err := gateway.Catalog().Current().Table(home, "kept")
@@ -73,8 +70,7 @@ func TestCommitOutlivesItsPrimaryKey(t *testing.T) {
 		insert := fmt.Sprintf("insert into kept values (%d, repeat('x', 2000000))", i) // too large for one-phase commit
 		exec(c.create, "begin", "insert into gone values (1)", "select * from gone where id = 1 for update", insert, "commit", c.remove)
 		require.NoError(t, gateway.Catalog().Purge(t.Context(), math.MaxUint64))
-		var rows int
-		require.NoError(t, db.QueryRow("select count(*) from kept").Scan(&rows))
+		rows := sqltest.Value[int](t, db, "select count(*) from kept")
 		require.Equal(t, i+1, rows, c.create)
 	}
 }

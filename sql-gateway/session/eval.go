@@ -67,8 +67,8 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 		Fields: &ast.FieldList{Fields: []*ast.SelectField{{Expr: node}}},
 	}
 	txn := e.s.txn.Current()
-	intent := e.subqueryIntent()
-	latest, err := e.s.txn.BeginSubquery(e.ctx, &e.reads.Access, intent)
+	purpose := e.subqueryPurpose()
+	latest, err := e.s.txn.BeginSubquery(e.ctx, &e.reads.Access, purpose)
 	if latest {
 		defer txn.EndStatement()
 	}
@@ -76,7 +76,7 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 		return userVar{}, err
 	}
 	c := e.planContext()
-	c.Stored, c.LocksSources = true, intent == transaction.Latest && c.RangeLocks
+	c.Stored, c.LocksSources = true, purpose == transaction.Latest && c.RangeLocks
 	p, err := e.optimize(c, stmt)
 	if err != nil {
 		return userVar{}, err
@@ -99,9 +99,9 @@ func (e evaluator) query(node ast.ExprNode) (userVar, error) {
 	return userVar{row[0], p.columns[0].Type}, nil
 }
 
-// subqueryIntent returns the intent of the statement's subqueries. As in MySQL, only queries and the expressions of the functions
+// subqueryPurpose returns the purpose of the statement's subqueries. As in MySQL, only queries and the expressions of the functions
 // that they call read the snapshot.
-func (e evaluator) subqueryIntent() transaction.Intent {
+func (e evaluator) subqueryPurpose() transaction.Purpose {
 	outermost := e.execution
 	if e.s.txn.Inner() {
 		outermost = e.s.programs.enclosing[0]

@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/exec/filetable"
 	"github.com/scree-db/scree/sql-gateway/exec/importinto"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/exec/load"
@@ -39,6 +40,7 @@ import (
 // execution is one attempt to run a statement. It belongs to the session's goroutine; goroutines that read from the stores write
 // only to reads and to the counters in m.
 type execution struct {
+	files *filetable.Finder // nil until a table function reads files
 	*statement
 	s   *Session
 	ctx context.Context
@@ -64,7 +66,7 @@ type execution struct {
 	expr     expr.Context
 	wasm     wasm.Env
 	warnings expr.Warnings
-	// reads is the runtime of the statement's plans. It also has the transaction mode, and the statement's intent.
+	// reads is the runtime of the statement's plans. It also has the transaction mode, and the statement's purpose.
 	reads read.Reader
 
 	definitions definitionUse
@@ -124,8 +126,9 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	e.statement, e.s, e.ctx, e.w, e.m, e.attempt, e.admission, e.now = st, s, ctx, w, m, attempt, s.admission, s.clock()
 	s.initMemory(&e.memory)
 	e.warnings.Limit, e.firstSideEffect = maxWarnings, s.markSideEffects()
+	strictLoads := st.imports == nil && s.vars.Compatibility().Has(compat.LoadsStrictly)
 	e.expr = expr.Context{
-		Flags:   exprFlags(st.node, s.parser.mode, st.imports == nil && s.vars.Compatibility() == compat.MySQL) | dag.FlagMySQLErrors,
+		Flags:   exprFlags(st.node, s.parser.mode, strictLoads) | dag.FlagMySQLErrors,
 		SQLMode: planner.ExprMode(s.parser.mode), Location: s.location,
 		DivPrecisionIncrement: expr.DivPrecision(s.vars.At(sysvar.DivPrecisionIncrement).Int),
 		MaxAllowedPacket:      uint64(s.vars.At(sysvar.MaxAllowedPacket).Int),
@@ -153,7 +156,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		Tally: &m.tally, StartTS: &m.startTS, Selects: selects,
 	}
 	if st.effect == effect.WritesRows {
-		e.reads.Intent = transaction.Change
+		e.reads.Purpose = transaction.Change
 	}
 	if e.admission != nil {
 		e.reads.Ticket = &e.admission.ticket
@@ -216,7 +219,8 @@ func (e *execution) initPlanContext(c *bind.Context) {
 		LocksSources: e.sharesNestedReads(),
 		AsOf:         e.s.txn.Historical(), Records: &e.reads, Keys: &e.reads, Shows: e.s.showsColumn, Views: statementViews{e},
 		Params: in.values, ParamTypes: in.types, Markers: e.markerKind(),
-		Stored: e.into != nil || e.selectsInto, StrictResult: e.intoDeclared && e.s.assignsStrictly(),
+		Stored: e.into != nil || e.selectsInto, StrictResult: e.intoDeclared && e.s.assignsStrictly(), Exported: e.exports != nil,
+		Files: statementFiles{e},
 	}
 	if e.collation != "" && e.collation != e.s.vars.At(sysvar.CollationConnection).Text {
 		c.CurrentCollation, _ = e.s.sysVar("collation_connection", false)
@@ -242,10 +246,10 @@ func (st *statement) markerKind() scalar.MarkerKind {
 	return scalar.LiteralMarkers
 }
 
-// unlockedContext is planContext for a statement that does not run: it takes no locks and reads no rows.
+// unlockedContext is planContext for a statement that does not run: it takes no locks, and reads no rows or files.
 func (e *execution) unlockedContext() *bind.Context {
 	c := e.planContext()
-	c.Schema, c.Records, c.Keys = unlockedTables{tables{e}}, nil, nil
+	c.Schema, c.Records, c.Keys, c.Files = unlockedTables{tables{e}}, nil, nil, new(bind.UnopenedFiles)
 	return c
 }
 

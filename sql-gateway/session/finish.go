@@ -19,12 +19,14 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
-// deliver passes the rows of a result to their destination: user variables, the statement's row sink or the client. It runs while
-// the transaction that reads the rows is still open. The client gets the rows of a RETURNING clause later, from commitAndReply.
+// deliver passes the rows of a result to their destination: user variables, files, the statement's row sink or the client. It runs
+// while the transaction that reads the rows is still open. The client gets the rows of a RETURNING clause from commitAndReply.
 func (e *execution) deliver(res *result) error {
 	switch {
 	case e.into != nil:
 		return e.assignRow(res)
+	case e.exports != nil:
+		return e.export(res)
 	case e.statement.rowSink != nil:
 		e.admission.markIrreversible()
 		return e.statement.rowSink(res)

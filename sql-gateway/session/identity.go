@@ -26,6 +26,8 @@ type principal struct {
 	cachedAccess *account.Access
 	// cachedAuthorizer is the authorizer for cachedAccess. It is valid if that is not nil.
 	cachedAuthorizer *privilege.Authorizer
+	// invoker is the account of Internal.SetInvoker.
+	invoker invoker
 }
 
 // initIdentity sets the session's principal and active roles from the connection's login.
@@ -37,12 +39,7 @@ func (s *Session) initIdentity() {
 	a := s.conn.Account()
 	s.account, s.unrestricted, s.passwordExpired, s.cachedAccess = account.Name{User: a.User, Host: a.Host}, false, false, nil
 	set := s.gw.Catalog.Accounts()
-	opt := ast.SetRoleDefault
-	if s.gw.Globals.On("activate_all_roles_on_login") {
-		opt = ast.SetRoleAll
-	}
-	// ActiveRoles fails only for explicitly named roles.
-	s.roles, _ = set.ActiveRoles(s.account, accounts.MandatoryRoles(s.gw.Globals), &ast.SetRoleStmt{SetRoleOpt: opt})
+	s.roles = s.loginRoles(set, s.account)
 	if found := set.Get(s.account); found != nil {
 		s.passwordExpired = found.PasswordExpired(s.gw.Clock.Now(), s.gw.Globals.Int("default_password_lifetime"))
 	}
@@ -61,6 +58,17 @@ func (s *Session) access() *account.Access {
 		s.cachedAuthorizer = privilege.NewAuthorizer(s.cachedAccess, set, s.addr)
 	}
 	return s.cachedAccess
+}
+
+// loginRoles returns the roles that are active when an account logs in.
+func (s *Session) loginRoles(set *account.Set, name account.Name) []account.Name {
+	opt := ast.SetRoleDefault
+	if s.gw.Globals.On("activate_all_roles_on_login") {
+		opt = ast.SetRoleAll
+	}
+	// ActiveRoles fails only for explicitly named roles.
+	roles, _ := set.ActiveRoles(name, accounts.MandatoryRoles(s.gw.Globals), &ast.SetRoleStmt{SetRoleOpt: opt})
+	return roles
 }
 
 // authorizer returns the authorizer for the session's current privileges. Only the session's goroutine may call it.

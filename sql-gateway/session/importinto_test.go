@@ -33,6 +33,7 @@ func (f testFiles) Find(path string) (files []tabular.File, err error) {
 }
 
 func (f testFiles) Dir() string { return "" }
+func (f testFiles) FS() fs.FS   { return nil }
 
 var serverFiles = testFiles{
 	"plain":     "1,Total ,31.12.2026\n2,,\n",

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/exec/matview"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
@@ -75,6 +76,18 @@ func (i *Internal) Configure(vars map[string]string, zone *time.Location) {
 
 // SetDatabase sets the current database, which need not exist.
 func (i *Internal) SetDatabase(name string) { i.s.setDB(name) }
+
+// invoker is the account that has run a statement at a replication source.
+type invoker struct {
+	account.Name
+	// rolesChecked is set if the source names the creator of a routine only if its active roles lack the privileges on that.
+	rolesChecked bool
+}
+
+// SetInvoker names the account that has run the next statements at a replication source. Both parts are empty if it is unknown.
+func (i *Internal) SetInvoker(user, host string, rolesChecked bool) {
+	i.s.invoker = invoker{account.Name{User: user, Host: host}, rolesChecked}
+}
 
 // Background lowers the session's priority if the default resource group lists task as a background task. It then returns the
 // means to yield to clients, and otherwise nil.

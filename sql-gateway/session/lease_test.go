@@ -10,6 +10,8 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // When the gateway's epoch ends, a session fails exactly if it has lost something.
@@ -55,9 +57,7 @@ func TestEndOfEpoch(t *testing.T) {
 			require.Zero(t, sum, c.before)
 		}
 	}
-	var sum int
-	require.NoError(t, db.QueryRow("SELECT SUM(v) FROM (TABLE t UNION ALL TABLE u) x").Scan(&sum))
-	require.Zero(t, sum)
+	require.Zero(t, sqltest.Value[int](t, db, "SELECT SUM(v) FROM (TABLE t UNION ALL TABLE u) x"))
 }
 
 func endEpoch(t *testing.T, s *Server) {
@@ -75,8 +75,7 @@ func TestEndOfEpochDuringLoad(t *testing.T) {
 	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test?multiStatements=true", s.Addr()))
 	require.NoError(t, err)
 	defer db.Close()
-	_, err = db.Exec("CREATE TABLE t (v TEXT); INSERT INTO t VALUES ('')")
-	require.NoError(t, err)
+	sqltest.Exec(t, db, "CREATE TABLE t (v TEXT); INSERT INTO t VALUES ('')")
 	file, rows := io.Pipe()
 	driver.RegisterReaderHandler(t.Name(), func() io.Reader { return file })
 	loaded := make(chan error, 1)

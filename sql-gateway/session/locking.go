@@ -23,18 +23,24 @@ import (
 // Lock implements read.Session.
 func (r readSession) Lock(l *exec.RowLock, rows executor.Operator) (executor.Operator, error) {
 	locks := record.LockOf(l.Clause, r.e.s.vars)
-	for _, t := range l.Tables {
+	for i, t := range l.Tables {
+		l.Tables[i].Covered = t.Covered && locks.Shared && r.Search().KeepsRanges()
 		if err := triggerRunner(r).locks(t.Table, locks); err != nil {
 			return nil, errors.Join(err, rows.Close())
 		}
 	}
-	if logical.Skips(l.Clause) && r.e.reads.Intent.Locks() {
-		r.e.reads.Intent = transaction.SkipLocked
+	if logical.Skips(l.Clause) && r.e.reads.Purpose.Locks() {
+		r.e.reads.Purpose = transaction.SkipLocked
 	}
 	txn := r.e.s.txn.Current().Txn // r.e may be the execution of an isolated view, which opens none
 	env := &dml.Env{Plan: r.e.planContext(), Runtime: &r.e.reads, Txn: txn, SharesLocks: locks.Shared}
-	return dml.LockRows(env, l, rows, func(ctx context.Context, keys record.Keys) error {
-		if err := r.Search().LockRanges(ctx); err != nil || keys.Empty() {
+	return dml.LockRows(env, l, rows, func(ctx context.Context, keys, covered record.Keys) error {
+		defer covered.Clear()
+		err := r.Search().LockRanges(ctx)
+		if err == nil && !covered.Empty() {
+			err = r.Search().AwaitRecords(ctx, &covered, locks)
+		}
+		if err != nil || keys.Empty() {
 			keys.Clear()
 			return err
 		}
@@ -58,16 +64,16 @@ func (c *change) GuardKeys(ctx context.Context, keys [][]byte) (exist map[string
 }
 
 // lockRows runs a statement that locks rows, see transaction.Statement. q, which may be nil, is the query that reads them.
-func (e *execution) lockRows(intent transaction.Intent, lock record.Lock, q *exec.Query, try func() (record.Keys, error)) error {
+func (e *execution) lockRows(purpose transaction.Purpose, lock record.Lock, q *exec.Query, try func() (record.Keys, error)) error {
 	undoTo, st := e.setRestartPoint(), &e.locking
 	*st = transaction.Statement{
 		Txn: e.txn, Access: e.reads.Access, Lock: lock, UndoTo: undoTo, Inner: e.s.txn.Inner(), Rerunnable: e.rerunnable,
-		Sources: e.sources(intent), Session: e, IntentWait: record.ExclusiveLock(e.s.vars).Wait,
+		Sources: e.sources(purpose), Session: e, IntentWait: record.ExclusiveLock(e.s.vars).Wait,
 		SemiConsistent: e.isSemiConsistent(), Contended: e.isContended(),
 	}
-	if st.Intent = intent; q != nil {
+	if st.Purpose = purpose; q != nil {
 		if st.Query = q; q.SkipsLocked {
-			st.Intent = transaction.SkipLocked
+			st.Purpose = transaction.SkipLocked
 		}
 	}
 	reads := e.txn.ReadSavepoint()
@@ -75,7 +81,7 @@ func (e *execution) lockRows(intent transaction.Intent, lock record.Lock, q *exe
 	e.releaseUserLocks(e.s.userLocks.TakeReserved(e.restart.sideEffects.userLocks))
 	// Once a query with SKIP LOCKED has been opened, the result is not serializable by definition, and the consumers of a queue would
 	// abort each other.
-	if e.reads.Intent == transaction.SkipLocked {
+	if e.reads.Purpose == transaction.SkipLocked {
 		st.ForgetReads(reads)
 	}
 	e.s.gw.Connections.RecordDeadlock(err)
@@ -131,7 +137,7 @@ func (e *execution) beginLocking() error {
 	if e.s.txn.Historical() {
 		return errStaleLock
 	}
-	e.reads.Intent = max(e.reads.Intent, transaction.LockingRead)
+	e.reads.Purpose = max(e.reads.Purpose, transaction.LockingRead)
 	if e.txn != nil && (e.txn.Pessimistic || e.s.txn.MultiStatement()) {
 		return nil
 	}
@@ -160,7 +166,7 @@ func (e *execution) lockQuery(query ast.Node, p *plan, read func() error) error 
 func (e *execution) lockingRead(p *plan) (*result, error) {
 	var rows executor.Operator
 	err := e.lockQuery(e.node, p, func() (err error) {
-		if records := p.recordKeys(); records != nil && e.txn.LockKind(e.reads.Intent) != transaction.LockAtCommit { // they are locked
+		if records := p.recordKeys(); records != nil && e.txn.LockKind(e.reads.Purpose) != transaction.LockAtCommit { // they are locked
 			rows, err = e.reads.OpenRecords(p.stored, records, e.retainsRows())
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
@@ -125,7 +126,7 @@ func (e command) resolveLocked(name *ast.TableName) ([]privilege.Use, error) {
 		return e.uses[before:], err
 	}
 	c, auth := e.planContext(), statementAuthorizer{e.execution}
-	c.Authorizer = trustedTables{auth}
+	c.Authorizer, c.Files = trustedTables{auth}, new(bind.UnopenedFiles)
 	if _, err := e.optimize(c, selectAll(name)); err != nil {
 		return nil, err
 	}

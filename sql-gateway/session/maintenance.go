@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
@@ -86,6 +87,7 @@ func (e tableMaintenance) Row(ctx context.Context, t *schema.Table, query string
 	defer hints.restore()
 	with := e.planContext()
 	with.LocksReads = false // it locks at most its ranges
+	with.Files = new(bind.UnopenedFiles)
 	with.Schema, with.Authorizer = resolvedTable{tables{e.execution}, t}, trustedTables{statementAuthorizer{e.execution}}
 	p, err := e.optimize(with, node)
 	if err != nil {

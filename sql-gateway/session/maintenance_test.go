@@ -11,19 +11,16 @@ import (
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // checkMessages runs a CHECK TABLE statement and returns its messages as "type: text".
 func checkMessages(t *testing.T, db *sql.DB, query string) (out []string) {
-	rows, err := db.Query(query)
-	require.NoError(t, err)
-	defer rows.Close()
-	for rows.Next() {
+	for scan := range sqltest.Each(t, db, query) {
 		var table, op, kind, text string
-		require.NoError(t, rows.Scan(&table, &op, &kind, &text))
+		scan(&table, &op, &kind, &text)
 		out = append(out, kind+": "+text)
 	}
-	require.NoError(t, rows.Err())
 	return out
 }
 
@@ -32,17 +29,12 @@ func checkMessages(t *testing.T, db *sql.DB, query string) (out []string) {
 func TestCheckTableFindsDamage(t *testing.T) {
 	parallel(t)
 	db := open(t, "")
-	for _, stmt := range []string{
+	sqltest.Exec(t, db,
 		"create table t (id int primary key, a int, b varchar(9), key ka (a), key kb (b))",
-		"insert into t values (1,1,'x'),(2,2,'y'),(3,null,null)",
-	} {
-		_, err := db.Exec(stmt)
-		require.NoError(t, err)
-	}
+		"insert into t values (1,1,'x'),(2,2,'y'),(3,null,null)")
 	require.Equal(t, []string{"status: OK"}, checkMessages(t, db, "check table t"))
 
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	name := sqltest.Value[string](t, db, "select database()")
 	tbl, err := serverOf(t).Catalog().Current().Table(name, "t")
 	require.NoError(t, err)
 	ctx := context.Background()
@@ -58,8 +50,7 @@ func TestCheckTableFindsDamage(t *testing.T) {
 
 	mismatch := fmt.Sprintf("error: Index '%s' does not match the table's rows: 2 of 3", tbl.Indexes[1].Name)
 	require.Equal(t, []string{mismatch, "error: Corrupt"}, checkMessages(t, db, "check table t"))
-	_, err = db.Exec("alter table t drop key ka, add key ka (a)")
-	require.NoError(t, err)
+	sqltest.Exec(t, db, "alter table t drop key ka, add key ka (a)")
 	require.Equal(t, []string{"status: OK"}, checkMessages(t, db, "check table t"))
 }
 
@@ -84,12 +75,8 @@ func TestStatusCounts(t *testing.T) {
 			before[scope+name] = read(scope, name)
 		}
 	}
-	for _, stmt := range []string{
-		"create table t (a varchar(1000))", "insert into t values (repeat('x', 1000))", "select * from t", "select 1", "select 2",
-	} {
-		_, err := conn.ExecContext(ctx, stmt)
-		require.NoError(t, err)
-	}
+	sqltest.Exec(t, conn,
+		"create table t (a varchar(1000))", "insert into t values (repeat('x', 1000))", "select * from t", "select 1", "select 2")
 	for _, c := range []struct {
 		name  string
 		grown int

@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/tests/lib/ports"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // secondGateway starts another gateway of the tests' cluster.
@@ -49,18 +50,15 @@ func connect(t *testing.T, s *Server) *client {
 // ask returns the only value of a query, -1 for NULL.
 func (c *client) ask(t *testing.T, query string, args ...any) int64 {
 	t.Helper()
-	var n sql.NullInt64
-	require.NoError(t, c.QueryRowContext(t.Context(), query, args...).Scan(&n), query)
-	if !n.Valid {
-		return -1
+	if n := sqltest.Value[sql.NullInt64](t, c, query, args...); n.Valid {
+		return n.Int64
 	}
-	return n.Int64
+	return -1
 }
 
 func (c *client) exec(t *testing.T, text string) {
 	t.Helper()
-	_, err := c.ExecContext(t.Context(), text)
-	require.NoError(t, err, text)
+	sqltest.Exec(t, c, text)
 }
 
 // start runs a statement in the background, and returns once the process list has it, or it is over.
@@ -95,9 +93,7 @@ func TestUserLocks(t *testing.T) {
 	require.Equal(t, a.id, b.ask(t, "select is_used_lock('MIGRATE')"))
 	require.Equal(t, int64(0), b.ask(t, "select release_lock('migrate')"))
 
-	for _, text := range []string{"begin", "rollback", "begin", "commit", "prepare p from 'select get_lock(\"migrate\", 0)'"} {
-		a.exec(t, text)
-	}
+	sqltest.Exec(t, a, "begin", "rollback", "begin", "commit", "prepare p from 'select get_lock(\"migrate\", 0)'")
 	require.Equal(t, int64(0), b.ask(t, "select get_lock('migrate', 0)"))
 	require.Equal(t, int64(1), a.ask(t, "select get_lock(?, ?)", "migrate", 10), "a prepared statement")
 	require.Equal(t, int64(2), a.ask(t, "select release_all_locks()"), "PREPARE takes no lock")
@@ -180,11 +176,7 @@ func TestClusterTables(t *testing.T) {
 	a, b := connect(t, serverOf(t)), connect(t, other)
 	b.exec(t, "start transaction with consistent snapshot")
 	for _, name := range []string{"processlist", "statements_summary", "slow_query", "tidb_trx", "memory_usage"} {
-		rows, err := a.QueryContext(t.Context(), "select * from information_schema.cluster_"+name)
-		require.NoError(t, err)
-		for rows.Next() {
-		}
-		require.NoError(t, rows.Err())
+		sqltest.Query(t, a, "select * from information_schema.cluster_"+name)
 	}
 	require.Equal(t, int64(2), a.ask(t, "select count(distinct instance) from information_schema.cluster_memory_usage"))
 	require.Equal(t, int64(1), a.ask(t, "select count(*) from information_schema.cluster_processlist where id = ? and instance = ?",

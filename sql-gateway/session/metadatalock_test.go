@@ -9,6 +9,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // An ALTER TABLE that waits for a transaction does not block readers and writers. The process list, METADATA_LOCKS and the timeout
@@ -39,18 +41,10 @@ func TestAlterWaitsForTransaction(t *testing.T) {
 		_, err := alter.ExecContext(ctx, "ALTER TABLE busy ADD COLUMN b INT")
 		done <- err
 	}()
-	locks := func() (out []string) {
-		rows, err := other.QueryContext(ctx,
+	locks := func() []string {
+		return sqltest.Column[string](t, other,
 			`SELECT CONCAT_WS(' ', LOCK_TYPE, LOCK_STATUS, SESSION_ID) FROM information_schema.METADATA_LOCKS
 			WHERE OBJECT_NAME = 'busy' ORDER BY 1`)
-		require.NoError(t, err)
-		for rows.Next() {
-			var s string
-			require.NoError(t, rows.Scan(&s))
-			out = append(out, s)
-		}
-		require.NoError(t, rows.Err())
-		return out
 	}
 	want := []string{fmt.Sprintf("EXCLUSIVE PENDING %d", alterID), fmt.Sprintf("SHARED GRANTED %d", idleID)}
 	require.Eventually(t, func() bool { return len(locks()) == 2 }, time.Minute, time.Millisecond)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/parse/redact"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 func TestCreateUserAsMySQLShowsIt(t *testing.T) {
@@ -45,15 +46,11 @@ func TestCreateUserWithDefaultRoles(t *testing.T) {
 func TestViewDefinerMatchesHostPattern(t *testing.T) {
 	parallel(t)
 	db := openAdmin(t, "viewer")
-	var name string
-	require.NoError(t, db.QueryRow("SELECT DATABASE()").Scan(&name))
-	for _, text := range []string{
+	name := sqltest.Value[string](t, db, "SELECT DATABASE()")
+	sqltest.Exec(t, db,
 		"CREATE TABLE t AS SELECT 7 AS a", "CREATE DEFINER = root@localhost VIEW v AS SELECT a FROM t",
 		"CREATE DEFINER = missing@localhost VIEW w AS SELECT a FROM t", "CREATE USER viewer", "GRANT SELECT ON v TO viewer",
-		"GRANT SELECT ON w TO viewer",
-	} {
-		mustExec(t, db, text)
-	}
+		"GRANT SELECT ON w TO viewer")
 	viewer := mustLogin(t, serverOf(t), "viewer", "", name)
 	require.Equal(t, "7", queryString(t, viewer, "SELECT a FROM v"))
 	requireCode(t, mysql.ErrNoSuchUser, tryExec(t, viewer, "SELECT a FROM w"))
@@ -69,8 +66,7 @@ func TestLoadKeepsGenerated(t *testing.T) {
 	driver.RegisterReaderHandler("generated", func() io.Reader { return strings.NewReader(text.String()) })
 	defer driver.DeregisterReaderHandler("generated")
 	db := openAdmin(t, "loader")
-	var name string
-	require.NoError(t, db.QueryRow("SELECT DATABASE()").Scan(&name))
+	name := sqltest.Value[string](t, db, "SELECT DATABASE()")
 	mustExec(t, db, "CREATE TABLE t (id INT PRIMARY KEY, a INT AS (1) STORED, b INT AS (2) STORED, "+
 		"unnamed INT AS (a * 10) STORED, virt INT AS (3) VIRTUAL, KEY (a), KEY (virt))")
 	mustExec(t, db, "CREATE USER loader")

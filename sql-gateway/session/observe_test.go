@@ -9,40 +9,16 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
-// asRoot holds one connection.
-func asRoot(t *testing.T, db *sql.DB) *sql.Conn {
-	t.Helper()
-	conn, err := db.Conn(context.Background())
-	require.NoError(t, err)
-	cleanup(t, func() { require.NoError(t, conn.Close()) })
-	return conn
-}
-
 // query runs a statement and returns its rows' values with bars between them.
-func query(t *testing.T, conn *sql.Conn, text string) string {
+func query(t *testing.T, conn *sql.Conn, text string) (out string) {
 	t.Helper()
-	rows, err := conn.QueryContext(context.Background(), text)
-	require.NoError(t, err, text)
-	defer rows.Close()
-	cols, err := rows.Columns()
-	require.NoError(t, err)
-	out, vals, into := "", make([]sql.NullString, len(cols)), make([]any, len(cols))
-	for i := range vals {
-		into[i] = &vals[i]
+	for _, line := range lines(t, conn, text) {
+		out += line + "\n"
 	}
-	for rows.Next() {
-		require.NoError(t, rows.Scan(into...))
-		for i, v := range vals {
-			if i > 0 {
-				out += "|"
-			}
-			out += v.String
-		}
-		out += "\n"
-	}
-	require.NoError(t, rows.Err())
 	return out
 }
 
@@ -50,7 +26,7 @@ func query(t *testing.T, conn *sql.Conn, text string) string {
 func TestStatementsSummary(t *testing.T) {
 	parallel(t)
 	db := open(t, "")
-	conn := asRoot(t, db)
+	conn := sqltest.Connect(t, db)
 	for _, text := range []string{
 		"CREATE TABLE seen (a INT PRIMARY KEY, b INT)", "INSERT INTO seen VALUES (1, 1), (2, 2), (3, 3)",
 		"SELECT b + 1 FROM seen WHERE b > 0", "SELECT b + 2 FROM seen WHERE b > 2",
@@ -83,7 +59,7 @@ func TestStatementsSummary(t *testing.T) {
 // What is slower than long_query_time comes into the slow log, with its plan.
 func TestSlowQuery(t *testing.T) {
 	parallel(t)
-	conn := asRoot(t, open(t, ""))
+	conn := sqltest.Connect(t, open(t, ""))
 	require.Equal(t, "0.300000\n", query(t, conn, "SELECT @@long_query_time"))
 	query(t, conn, "SET long_query_time = 100000")
 	query(t, conn, "SELECT 'not slow'")
@@ -100,7 +76,7 @@ func TestSlowQuery(t *testing.T) {
 // A cached plan is logged with the values of the slow execution, not with those that it was made for.
 func TestSlowQueryShowsItsOwnValues(t *testing.T) {
 	parallel(t)
-	conn := asRoot(t, open(t, ""))
+	conn := sqltest.Connect(t, open(t, ""))
 	query(t, conn, "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, KEY (a))")
 	query(t, conn, "INSERT INTO t VALUES (7001, 7001, 7001), (7002, 7002, 7002), (7003, 7003, 7003)")
 	query(t, conn, "CREATE TRIGGER slow BEFORE UPDATE ON t FOR EACH ROW DO SLEEP(0.002)")
@@ -127,7 +103,7 @@ func TestSlowQueryShowsItsOwnValues(t *testing.T) {
 // SET GLOBAL of either name moves both, for all sessions.
 func TestSlowThreshold(t *testing.T) {
 	parallel(t)
-	conn := asRoot(t, open(t, ""))
+	conn := sqltest.Connect(t, open(t, ""))
 	defer query(t, conn, "SET GLOBAL tidb_slow_log_threshold = 300")
 	query(t, conn, "SET GLOBAL tidb_slow_log_threshold = 12345")
 	require.Equal(t, "12.345000\n", query(t, conn, "SELECT @@GLOBAL.long_query_time"))
@@ -141,13 +117,13 @@ func TestSlowThreshold(t *testing.T) {
 func TestProcessesAndTransactions(t *testing.T) {
 	parallel(t)
 	db := open(t, "")
-	conn := asRoot(t, db)
+	conn := sqltest.Connect(t, db)
 	require.Equal(t, "root|1|1|executing\n", query(t, conn,
 		"SELECT user, info LIKE 'SELECT user, info%', LENGTH(digest) = 64, state FROM information_schema.processlist WHERE id = CONNECTION_ID()"))
 	query(t, conn, "CREATE TABLE open_txn (a INT PRIMARY KEY)")
 	query(t, conn, "BEGIN")
 	query(t, conn, "INSERT INTO open_txn VALUES (1)")
-	other := asRoot(t, db)
+	other := sqltest.Connect(t, db)
 	trx := fmt.Sprintf("SELECT state, user, db = DATABASE() FROM information_schema.cluster_tidb_trx WHERE session_id = %s", query(t, conn, "SELECT CONNECTION_ID()"))
 	require.Equal(t, "Idle|root|1\n", query(t, other, trx))
 	query(t, conn, "ROLLBACK")
@@ -158,7 +134,7 @@ func TestProcessesAndTransactions(t *testing.T) {
 func TestDataLockWaits(t *testing.T) {
 	parallel(t)
 	db := open(t, "")
-	holder, waiter := asRoot(t, db), asRoot(t, db)
+	holder, waiter := sqltest.Connect(t, db), sqltest.Connect(t, db)
 	query(t, holder, "CREATE TABLE held (a INT PRIMARY KEY, b INT)")
 	query(t, holder, "INSERT INTO held VALUES (7, 0)")
 	query(t, holder, "BEGIN")
@@ -180,7 +156,7 @@ func TestDataLockWaits(t *testing.T) {
 // A table that was split has regions of its own, which both ways to ask tell of.
 func TestRegions(t *testing.T) {
 	parallel(t)
-	conn := asRoot(t, open(t, ""))
+	conn := sqltest.Connect(t, open(t, ""))
 	query(t, conn, "CREATE TABLE parts (a INT PRIMARY KEY, b INT, KEY ib (b))")
 	require.Equal(t, "3|1\n", query(t, conn, "SPLIT TABLE parts BETWEEN (0) AND (4000) REGIONS 4"))
 	require.Equal(t, "1|1\n", query(t, conn, "SPLIT TABLE parts BY (10000)"))
@@ -212,7 +188,7 @@ func TestRegions(t *testing.T) {
 // The server's metrics count what it does.
 func TestMetrics(t *testing.T) {
 	parallel(t)
-	conn := asRoot(t, open(t, ""))
+	conn := sqltest.Connect(t, open(t, ""))
 	query(t, conn, "SELECT 1")
 	do(t, conn, "CREATE TABLE t (a INT)", "BEGIN", "INSERT INTO t VALUES (1)", "COMMIT")
 	r := prometheus.NewRegistry()

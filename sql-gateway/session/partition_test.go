@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // partitionings are the partitioning schemes of TestPartitionedMatchesUnpartitioned. Each has a partition for every possible row.
@@ -170,28 +172,7 @@ func otherColumns(list, except string) (out string) {
 }
 
 // partitionLines returns a query's result with one line per row.
-func partitionLines(t *testing.T, db *sql.DB, query string) (lines []string) {
-	rows, err := db.Query(query)
-	require.NoError(t, err, query)
-	defer rows.Close()
-	columns, err := rows.Columns()
-	require.NoError(t, err)
-	for rows.Next() {
-		values := make([]sql.NullString, len(columns))
-		to := make([]any, len(columns))
-		for i := range values {
-			to[i] = &values[i]
-		}
-		require.NoError(t, rows.Scan(to...))
-		var parts []string
-		for _, v := range values {
-			if !v.Valid {
-				v.String = "NULL"
-			}
-			parts = append(parts, v.String)
-		}
-		lines = append(lines, strings.Join(parts, " | "))
-	}
-	require.NoError(t, rows.Err())
-	return lines
+func partitionLines(t *testing.T, db *sql.DB, query string) []string {
+	t.Helper()
+	return sqltest.Query(t, db, query).Lines(" | ", "NULL")
 }

@@ -78,7 +78,7 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 		defer s.setDB(s.db)
 		s.setDB(*st.db)
 	}
-	st.text = redact.Statement(st.node, st.text, s.parser.mode)
+	st.text = redact.Statement(st.tree(), st.text, s.parser.mode)
 	h := s.applyHints(ctx, st) // before start, because a hint may set max_execution_time
 	defer h.restore()
 	ctx, m := s.start(ctx, st)
@@ -192,7 +192,8 @@ func (e *execution) runSteps() (*result, error) {
 		err = e.deliver(res)
 	}
 	// send has checked the rows for the client. An autocommit change is checked by its commit.
-	if err == nil && (e.effect == effect.WritesRows && e.s.txn.MultiStatement() || e.into != nil || e.statement.rowSink != nil) {
+	consumed := e.into != nil || e.statement.rowSink != nil && e.exports == nil // export has checked its rows too
+	if err == nil && (e.effect == effect.WritesRows && e.s.txn.MultiStatement() || consumed) {
 		err = e.s.txn.ConfirmLease(e.ctx)
 	}
 	return res, err

@@ -6,13 +6,15 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // Placement policies can be created, assigned to databases and tables, and shown in TiDB's format. A policy in use cannot be
 // dropped. A policy that no store satisfies is PENDING.
 func TestPlacementPolicies(t *testing.T) {
 	parallel(t)
-	conn := asRoot(t, open(t, ""))
+	conn := sqltest.Connect(t, open(t, ""))
 	query(t, conn, "CREATE PLACEMENT POLICY pp FOLLOWERS=2 CONSTRAINTS='[+disk=ssd]'")
 	query(t, conn, "CREATE PLACEMENT POLICY IF NOT EXISTS pp FOLLOWERS=1")
 	query(t, conn, "CREATE PLACEMENT POLICY one CONSTRAINTS='[-disk=tape]'")
@@ -68,7 +70,7 @@ func TestPlacementPolicies(t *testing.T) {
 
 func TestPolicyWithoutFollowers(t *testing.T) {
 	parallel(t)
-	conn := asRoot(t, open(t, ""))
+	conn := sqltest.Connect(t, open(t, ""))
 	for _, options := range []string{"FOLLOWERS=0", "followers 00", "VOTERS=1", "FOLLOWERS=3, FOLLOWERS = 0 VOTERS=1"} {
 		query(t, conn, "CREATE OR REPLACE PLACEMENT POLICY alone "+options)
 		require.Equal(t, "alone|CREATE PLACEMENT POLICY `alone` FOLLOWERS=0\n", query(t, conn, "SHOW CREATE PLACEMENT POLICY alone"))
@@ -84,7 +86,7 @@ func TestPolicyWithoutFollowers(t *testing.T) {
 // A partition has its own policy or inherits the table's. The output of SHOW CREATE TABLE recreates the same placement.
 func TestPlacementOfPartitions(t *testing.T) {
 	parallel(t)
-	conn := asRoot(t, open(t, ""))
+	conn := sqltest.Connect(t, open(t, ""))
 	query(t, conn, "CREATE PLACEMENT POLICY far CONSTRAINTS='[+zone=far]'")
 	query(t, conn, "CREATE PLACEMENT POLICY near CONSTRAINTS='[-zone=far]'")
 	query(t, conn, "CREATE TABLE parted (a INT) PLACEMENT POLICY=near PARTITION BY RANGE (a) "+

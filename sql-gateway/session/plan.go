@@ -55,7 +55,7 @@ func storedRecords(p *plan) *read.Records {
 		return nil
 	}
 	if of := p.Stored(); of != nil {
-		return &read.Records{Table: of.Table, Columns: of.Columns}
+		return &read.Records{Table: of.Table, Role: of.Role, Columns: of.Columns}
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (e *execution) trial() planner.Trial {
 	}
 	return func(q *exec.Query, limit int) ([][]datum.Datum, error) {
 		sub := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt) // discard its warnings
-		sub.now, sub.reads.Mode, sub.reads.Intent = e.now, e.reads.Mode, e.reads.Intent
+		sub.now, sub.reads.Mode, sub.reads.Purpose = e.now, e.reads.Mode, e.reads.Purpose
 		return q.First(e.ctx, &sub.reads, limit)
 	}
 }
@@ -193,8 +193,9 @@ func (e *execution) nodeToPlan() (ast.Node, error) {
 }
 
 // selectLimit returns sql_select_limit, which does not apply in stored programs, nor to the prepared statements that they execute.
+// It would silently shorten an export.
 func (e *execution) selectLimit() int64 {
-	if e.inProgram || e.byProgram {
+	if e.inProgram || e.byProgram || e.exports != nil {
 		return math.MaxInt64
 	}
 	return e.s.vars.At(sysvar.SQLSelectLimit).Int

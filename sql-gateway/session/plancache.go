@@ -111,7 +111,7 @@ func (e *execution) cachesPlans() bool {
 
 // planCache returns the cache for the plan of node, or nil if that plan must not be cached.
 func (e *execution) planCache(node ast.Node) *planCache {
-	if !e.cachesPlans() || node != ast.Node(e.node) {
+	if !e.cachesPlans() || node != ast.Node(e.node) || e.exports != nil {
 		return nil
 	}
 	switch node.(type) {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // cacheSteps is a script that runs once with the plan cache and once without. A string that begins with | prepares a statement, and
@@ -64,17 +66,12 @@ func cacheRun(t *testing.T, db *sql.DB, cache string) (out []string, hits int) {
 	conn, err := db.Conn(ctx)
 	require.NoError(t, err)
 	defer conn.Close()
-	exec := func(text string) {
-		_, err := conn.ExecContext(ctx, text)
-		require.NoError(t, err, text)
-	}
+	exec := func(text string) { sqltest.Exec(t, conn, text) }
 	exec("SET tidb_enable_prepared_plan_cache = " + cache)
 	var all []*preparedStep
 	run := func(p *preparedStep, values []any) {
 		out = append(out, runPrepared(p, values))
-		var hit int
-		require.NoError(t, conn.QueryRowContext(ctx, "SELECT @@last_plan_from_cache").Scan(&hit))
-		hits += hit
+		hits += sqltest.Value[int](t, conn, "SELECT @@last_plan_from_cache")
 	}
 	for _, step := range cacheSteps {
 		switch step := step.(type) {
@@ -119,21 +116,12 @@ func formatResult(rows *sql.Rows, err error) string {
 	if err != nil {
 		return err.Error()
 	}
-	defer rows.Close()
-	names, _ := rows.Columns()
-	out := fmt.Sprintln(names)
-	for rows.Next() {
-		vals := make([]sql.NullString, len(names))
-		to := make([]any, len(names))
-		for i := range vals {
-			to[i] = &vals[i]
-		}
-		if err := rows.Scan(to...); err != nil {
-			return err.Error()
-		}
-		out += fmt.Sprintln(vals)
+	r, err := sqltest.Read(rows, nil)
+	out := fmt.Sprintln(r.Names)
+	for _, row := range r.Rows {
+		out += fmt.Sprintln(row)
 	}
-	return out + fmt.Sprint(rows.Err())
+	return out + fmt.Sprint(err)
 }
 
 // A prepared statement returns the same results with and without the plan cache, for parameters of all types and after changes to
@@ -171,15 +159,12 @@ func textRun(t *testing.T, db *sql.DB, cache string) (out []string, hits int) {
 	conn, err := db.Conn(ctx)
 	require.NoError(t, err)
 	defer conn.Close()
-	_, err = conn.ExecContext(ctx, "SET tidb_enable_non_prepared_plan_cache = "+cache)
-	require.NoError(t, err)
+	sqltest.Exec(t, conn, "SET tidb_enable_non_prepared_plan_cache = "+cache)
 	var texts []string
 	run := func(text string) {
 		rows, err := conn.QueryContext(ctx, text)
 		out = append(out, text+" -> "+formatResult(rows, err))
-		var hit int
-		require.NoError(t, conn.QueryRowContext(ctx, "SELECT @@last_plan_from_cache").Scan(&hit))
-		hits += hit
+		hits += sqltest.Value[int](t, conn, "SELECT @@last_plan_from_cache")
 	}
 	last := ""
 	for _, step := range cacheSteps {
@@ -200,8 +185,7 @@ func textRun(t *testing.T, db *sql.DB, cache string) (out []string, hits int) {
 				run(text)
 			}
 		default:
-			_, err := conn.ExecContext(ctx, text)
-			require.NoError(t, err, text)
+			sqltest.Exec(t, conn, text)
 		}
 	}
 	return out, hits
@@ -224,8 +208,7 @@ func TestSharedStatements(t *testing.T) {
 	parallel(t)
 	ctx := context.Background()
 	db := open(t, "")
-	_, err := db.ExecContext(ctx, "CREATE TABLE t (id INT PRIMARY KEY, n INT, s VARCHAR(2000))")
-	require.NoError(t, err)
+	sqltest.Exec(t, db, "CREATE TABLE t (id INT PRIMARY KEY, n INT, s VARCHAR(2000))")
 	const sessions, each = 6, 40
 	var all errgroup.Group
 	for i := range sessions {

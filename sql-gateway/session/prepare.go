@@ -99,7 +99,7 @@ func (p *prepared) describe(ctx context.Context) error {
 		return err
 	}
 	e := p.s.newExecution(ctx, st, new(measurement), nil, 1)
-	if err := e.authorizeChange(); err != nil {
+	if err := bind.ResolveChange(e.unlockedContext(), e.node); failsPreparation(ctx, err) {
 		return err
 	}
 	columns, reusable, err := e.describe()
@@ -107,18 +107,26 @@ func (p *prepared) describe(ctx context.Context) error {
 	if !p.s.txn.Underway() {
 		p.s.txn.Rollback()
 	}
-	if err != nil {
-		unknown := []uint16{mysql.ErrNoSuchTable, mysql.ErrBadField, mysql.ErrBadDB, mysql.ErrNoDB}
-		if code := clienterr.Code(ctx, err); clienterr.IsRefusal(code) || slices.Contains(unknown, code) {
-			return err
-		}
+	if failsPreparation(ctx, err) {
+		return err
+	} else if err != nil {
 		return nil
 	}
-	if p.into == nil {
+	if p.into == nil && st.exports == nil {
 		p.columns = columns
 	}
 	p.share(by, reusable)
 	return nil
+}
+
+// failsPreparation reports whether err, which may be nil, does not depend on the values of parameters. Others are left to
+// the execution.
+func failsPreparation(ctx context.Context, err error) bool {
+	code := clienterr.Code(ctx, err)
+	return err != nil && (clienterr.IsRefusal(code) || slices.Contains([]uint16{
+		mysql.ErrNoSuchTable, mysql.ErrBadField, mysql.ErrBadDB, mysql.ErrNoDB, mysql.ErrNonUniq, mysql.ErrUnknownTable,
+		mysql.ErrFieldSpecifiedTwice, mysql.ErrWrongValueCountOnRow,
+	}, code))
 }
 
 // describe gives the columns of the statement's result without executing it, nil where it has none, and the plan that they come of if
@@ -301,8 +309,9 @@ func (p *prepared) inferPlaces(ctx context.Context) []*tipb.FieldType {
 	if p.markers == 0 {
 		return types
 	}
-	c := p.s.newExecution(ctx, p.with(placeholders(p.markers, p.limits)), new(measurement), nil, 1).unlockedContext()
-	c.AsOf = c.AsOf || mayContainAsOf(p.text)
+	e := p.s.newExecution(ctx, p.with(placeholders(p.markers, p.limits)), new(measurement), nil, 1)
+	c := e.unlockedContext()
+	c.AsOf, c.Files = c.AsOf || mayContainAsOf(p.text), statementFiles{e}
 	_ = executor.Guarded(func() error {
 		paramtype.Infer(c, p.node)
 		return nil

@@ -10,7 +10,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
-	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
 )
 
 // checkPrivileges returns an error if the session's account may not execute this kind of statement. Its tables and columns are
@@ -23,6 +22,9 @@ func (s *Session) checkPrivileges(st *statement) error {
 	if s.passwordExpired && !privilege.ChangesPassword(s.account, st.node) {
 		return sqlerr.Errorf(mysql.ErrMustChangePassword,
 			"You must reset your password using ALTER USER statement before executing this statement.")
+	}
+	if st.exports != nil {
+		return s.checker().Check(st.exports)
 	}
 	if sel, ok := st.node.(*ast.SelectStmt); ok && sel.SelectIntoOpt == nil {
 		return nil // the most common case
@@ -87,7 +89,7 @@ func (a statementAuthorizer) ActAs(definer string) (restore func()) {
 }
 
 // trustedTables is the authorizer for a query that the server issues to examine a table or view, and whose rows the client does not
-// see. Functions still need their privileges.
+// see. Functions still need their privileges. It does not ask for FILE, so the query must be bound with bind.UnopenedFiles.
 type trustedTables struct{ statementAuthorizer }
 
 // Authorize implements bind.Authorizer.
@@ -117,13 +119,4 @@ func (s *Session) authorizeAll(l *privilege.List) error {
 func (e *execution) isPrivate(db, name string) bool {
 	own, err := tables{e}.private(db, name)
 	return own != nil || err != nil // the lookup reports the error
-}
-
-// authorizeChange returns the error for a privilege that a DML statement lacks, without running it or taking locks. Other errors
-// are left to its execution.
-func (e *execution) authorizeChange() error {
-	if err := bind.ResolveChange(e.unlockedContext(), e.node); clienterr.IsRefusal(clienterr.Code(e.ctx, err)) {
-		return err
-	}
-	return nil
 }

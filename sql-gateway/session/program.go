@@ -64,7 +64,7 @@ func (s *Session) restoreNames(client, collation string) {
 
 // assignsStrictly reports whether a stored program fails if it loses data while it computes a value that it assigns or returns.
 func (s *Session) assignsStrictly() bool {
-	return s.parser.mode.HasStrictMode() && s.vars.Compatibility() == compat.MySQL
+	return s.parser.mode.HasStrictMode() && s.vars.Compatibility().Has(compat.AssignsStrictly)
 }
 
 // assignResult makes e evaluate values for the variables, parameters or the result of a stored program.

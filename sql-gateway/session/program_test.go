@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/jobs"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // KILL QUERY stops a procedure in an infinite loop, even if the procedure has a handler for all errors.
@@ -22,8 +23,7 @@ func TestKillProcedure(t *testing.T) {
 	victim, err := db.Conn(ctx)
 	require.NoError(t, err)
 	defer victim.Close()
-	var id int64
-	require.NoError(t, victim.QueryRowContext(ctx, "select connection_id()").Scan(&id))
+	id := sqltest.Value[int64](t, victim, "select connection_id()")
 	failed := make(chan error)
 	go func() {
 		_, err := victim.ExecContext(ctx, "call forever()")
@@ -36,8 +36,7 @@ func TestKillProcedure(t *testing.T) {
 	}, time.Minute, time.Millisecond)
 	mustExec(t, db, fmt.Sprintf("kill query %d", id))
 	requireCode(t, mysql.ErrQueryInterrupted, <-failed)
-	_, err = victim.ExecContext(ctx, "do 1")
-	require.NoError(t, err)
+	sqltest.Exec(t, victim, "do 1")
 }
 
 // A trigger counts all rows that are inserted concurrently, in autocommit mode and in explicit transactions.
@@ -101,8 +100,7 @@ func TestProgramPrivileges(t *testing.T) {
 	require.NoError(t, do("insert into t values (1)"))
 	requireCode(t, mysql.ErrProcaccessDenied, do("call d()"))
 	mustExec(t, db, "grant execute on "+name+".* to programs_user")
-	var n int
-	require.NoError(t, user.QueryRowContext(t.Context(), "call d()").Scan(&n))
+	n := sqltest.Value[int](t, user, "call d()")
 	require.Equal(t, 1, n)
 	requireCode(t, mysql.ErrTableaccessDenied, user.QueryRowContext(t.Context(), "call i()").Scan(&n))
 	requireCode(t, mysql.ErrTableaccessDenied, do("create trigger other before insert on t for each row set new.a = 2"))

@@ -271,7 +271,7 @@ func (h *programHost) SetUserVar(name string, v interpreter.Value) {
 
 // ConditionText implements interpreter.Host. In MySQL mode, the text is utf8mb3.
 func (h *programHost) ConditionText(text string) interpreter.Value {
-	if h.s.vars.Compatibility() != compat.MySQL {
+	if !h.s.vars.Compatibility().Has(compat.CollatesConditions) {
 		return interpreter.TextValue(text)
 	}
 	ft := scalar.FixedText(scalar.FromCondition, len(text))

@@ -7,18 +7,16 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // Preparing a statement with a result set returns its columns, because clients allocate their buffers from them.
 func TestPreparedColumns(t *testing.T) {
 	parallel(t)
 	db := open(t, "")
-	for _, stmt := range []string{"create table t (id int primary key, a varchar(9))", "create view v as select id from t"} {
-		_, err := db.Exec(stmt)
-		require.NoError(t, err)
-	}
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	sqltest.Exec(t, db, "create table t (id int primary key, a varchar(9))", "create view v as select id from t")
+	name := sqltest.Value[string](t, db, "select database()")
 	ctx := context.Background()
 	ses := serverOf(t).gw.NewSession()
 	defer ses.Close()
@@ -83,8 +81,7 @@ func TestFieldList(t *testing.T) {
 		d datetime default current_timestamp, dd date default '2020-01-02', dc decimal(10,2) default 1.5, ` +
 		`e enum('a','b') default 'b', f double default 1.25)`)
 	require.NoError(t, err)
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
+	name := sqltest.Value[string](t, db, "select database()")
 	ctx := context.Background()
 	ses := serverOf(t).gw.NewSession()
 	defer ses.Close()

@@ -8,11 +8,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
-	"github.com/scree-db/scree/sql-gateway/planner/exec"
-	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // Search implements read.Session.
@@ -24,24 +20,13 @@ func (r readSession) Search() *transaction.Search {
 	return e.locking.Search
 }
 
-// BeforeLock implements read.Session.
-func (r readSession) BeforeLock(l *exec.RowLock) {
-	for _, t := range l.Tables {
-		r.Search().LockClause(t.Table, record.LockOf(l.Clause, r.e.s.vars), logical.Skips(l.Clause))
-	}
+// LockOf implements transaction.Session.
+func (e *execution) LockOf(clause *ast.SelectLockInfo) record.Lock {
+	return record.LockOf(clause, e.s.vars)
 }
 
-// IsTarget implements transaction.Session.
-func (e *execution) IsTarget(table int64) bool {
-	if insert, ok := e.syntax().(*ast.InsertStmt); ok {
-		g, err := e.planContext().Table(bind.InsertedTable(insert), privilege.Use{Need: account.Insert, Writes: true})
-		return err == nil && g.Table.ID == table // the statement reports the error
-	}
-	return slices.ContainsFunc(e.targets, func(t bind.DMLTable) bool { return t.Table.ID == table })
-}
-
-// sources returns which of its reads a statement with the given intent locks beside those of its targets and locking clauses.
-func (e *execution) sources(intent transaction.Intent) transaction.Sources {
+// sources returns which of its reads a statement with the given purpose locks beside those of its targets and locking clauses.
+func (e *execution) sources(purpose transaction.Purpose) transaction.Sources {
 	switch stmt := e.syntax().(type) {
 	case *ast.InsertStmt:
 		if stmt.Select != nil {
@@ -52,7 +37,7 @@ func (e *execution) sources(intent transaction.Intent) transaction.Sources {
 			return transaction.UpdateSources
 		}
 	}
-	if intent == transaction.Change || e.locksSubquery || e.s.txn.LocksReads() || e.sharesNestedReads() {
+	if purpose == transaction.Change || e.locksSubquery || e.s.txn.LocksReads() || e.sharesNestedReads() {
 		return transaction.AllSources
 	}
 	return transaction.NoSources
@@ -71,7 +56,7 @@ func (e *execution) isSemiConsistent() bool {
 
 // sharesNestedReads reports whether the statement is a query of a trigger or function that has to protect what it reads.
 func (e *execution) sharesNestedReads() bool {
-	return e.s.txn.Inner() && isQuery(e.node) && (evaluator{e}).subqueryIntent() == transaction.Latest &&
+	return e.s.txn.Inner() && isQuery(e.node) && (evaluator{e}).subqueryPurpose() == transaction.Latest &&
 		e.s.txn.SharesNestedReads(e.s.programs.enclosing[0].rerunnable)
 }
 

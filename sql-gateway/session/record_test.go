@@ -8,24 +8,18 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // resultText is the rows of a query, one line each.
 func resultText(t *testing.T, rows *sql.Rows, err error) (lines []string) {
 	t.Helper()
+	r, err := sqltest.Read(rows, err)
 	require.NoError(t, err)
-	defer rows.Close()
-	names, err := rows.Columns()
-	require.NoError(t, err)
-	cells, into := make([]sql.NullString, len(names)), make([]any, len(names))
-	for i := range cells {
-		into[i] = &cells[i]
+	for _, row := range r.Rows {
+		lines = append(lines, fmt.Sprint(r.Names, row))
 	}
-	for rows.Next() {
-		require.NoError(t, rows.Scan(into...))
-		lines = append(lines, fmt.Sprint(names, cells))
-	}
-	require.NoError(t, rows.Err())
 	return lines
 }
 
@@ -73,9 +67,7 @@ func TestPreparedReadsOfRecords(t *testing.T) {
 
 func execAll(t *testing.T, db *sql.DB, statements ...string) {
 	t.Helper()
-	for _, s := range statements {
-		mustExec(t, db, s)
-	}
+	sqltest.Exec(t, db, statements...)
 }
 
 // product has each combination of the lists' elements.
@@ -105,13 +97,9 @@ func TestPreparedReadsFollowTheSession(t *testing.T) {
 	defer conn.Close()
 	exec := func(statements ...string) {
 		t.Helper()
-		for _, s := range statements {
-			_, err := conn.ExecContext(ctx, s)
-			require.NoError(t, err, s)
-		}
+		sqltest.Exec(t, conn, statements...)
 	}
-	var home string
-	require.NoError(t, conn.QueryRowContext(ctx, "select database()").Scan(&home))
+	home := sqltest.Value[string](t, conn, "select database()")
 	exec("set time_zone = '+00:00'")
 	stmt, err := conn.PrepareContext(ctx, "select * from t where id = ?")
 	require.NoError(t, err)
@@ -174,8 +162,7 @@ func TestSelectLimit(t *testing.T) {
 	count := func(rows *sql.Rows, err error) int { return len(resultText(t, rows, err)) }
 	require.Equal(t, 1, count(point.QueryContext(ctx, 1)))
 	for limit, want := range map[string][5]int{"2": {2, 3, 2, 3, 1}, "0": {0, 3, 0, 3, 0}, "default": {3, 3, 6, 3, 1}} {
-		_, err := conn.ExecContext(ctx, "set sql_select_limit = "+limit)
-		require.NoError(t, err)
+		sqltest.Exec(t, conn, "set sql_select_limit = "+limit)
 		got := [5]int{}
 		for i, query := range []string{
 			"select * from t", "select * from t limit 10", "select id from t union all select id from t",

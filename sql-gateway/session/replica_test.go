@@ -21,29 +21,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
 	"github.com/scree-db/scree/sql-gateway/sqlerr/clienterr"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // replicaStatus returns one column of SHOW REPLICA STATUS for a channel.
 func replicaStatus(t *testing.T, db *sql.DB, channel, column string) string {
 	t.Helper()
-	rows, err := db.Query("show replica status for channel '" + channel + "'")
-	require.NoError(t, err)
-	defer rows.Close()
-	names, err := rows.Columns()
-	require.NoError(t, err)
-	require.True(t, rows.Next())
-	values, into := make([]sql.NullString, len(names)), make([]any, len(names))
-	for i := range into {
-		into[i] = &values[i]
-	}
-	require.NoError(t, rows.Scan(into...))
-	for i, name := range names {
-		if name == column {
-			return values[i].String
-		}
-	}
-	require.Fail(t, "no such column", column)
-	return ""
+	status := sqltest.Query(t, db, "show replica status for channel '"+channel+"'").First(t).Records("")[0]
+	require.Contains(t, status, column)
+	return status[column]
 }
 
 func awaitReplica(t *testing.T, db *sql.DB, channel, column, want string) {
@@ -57,19 +43,7 @@ func awaitReplica(t *testing.T, db *sql.DB, channel, column, want string) {
 	}, time.Minute, 20*time.Millisecond)
 }
 
-func rowsOf(t *testing.T, db *sql.DB, query string) (out []string) {
-	t.Helper()
-	rows, err := db.Query(query)
-	require.NoError(t, err)
-	defer rows.Close()
-	for rows.Next() {
-		var line string
-		require.NoError(t, rows.Scan(&line))
-		out = append(out, line)
-	}
-	require.NoError(t, rows.Err())
-	return out
-}
+var rowsOf = sqltest.Column[string]
 
 // A replica applies recorded binary logs that contain row events for many column types, DDL, and CREATE TABLE ... SELECT.
 func TestReplicaAppliesLogs(t *testing.T) {
@@ -344,6 +318,7 @@ func (s *transferStream) Read() replica.Position {
 }
 func (s *transferStream) Server() (uint32, string) { return 1, "" }
 func (s *transferStream) ExpiresRows() bool        { return false }
+func (s *transferStream) Idle() (time.Time, bool)  { return time.Time{}, false }
 func (s *transferStream) Close()                   {}
 
 func (s *transferStream) Catalog(context.Context) (replica.SourceCatalog, error) {
@@ -419,8 +394,7 @@ func TestReplicaTakenOver(t *testing.T) {
 	require.Eventually(t, func() bool { return rows() == count }, 60*time.Second, 10*time.Millisecond)
 	require.Equal(t, "", replicaStatus(t, db, "taken", "Last_SQL_Error"))
 	for i, want := range balance {
-		var got int
-		require.NoError(t, db.QueryRow("select n from account where id = ?", i).Scan(&got))
+		got := sqltest.Value[int](t, db, "select n from account where id = ?", i)
 		require.Equal(t, want, got, "account %d", i)
 	}
 	require.NoError(t, replica.EditChannels(t.Context(), serverOf(t).client, func(e *replica.Edit) error { return e.Drop("taken") }))

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/apply"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
 	"github.com/scree-db/scree/sql-gateway/replication/replica/replicatest"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // A replicated statement that computes values of existing rows leaves the table unverified.
@@ -67,15 +68,11 @@ func TestReplicaStatusHasWarnings(t *testing.T) {
 	suffix := " for channel '" + channel + "'"
 	warnings := func() (all string) {
 		mustExec(t, db, "show replica status"+suffix)
-		rows, err := db.Query("show warnings")
-		require.NoError(t, err)
-		defer rows.Close()
-		for rows.Next() {
+		for scan := range sqltest.Each(t, db, "show warnings") {
 			var level, code, message string
-			require.NoError(t, rows.Scan(&level, &code, &message))
+			scan(&level, &code, &message)
 			all += code + " " + message + "\n"
 		}
-		require.NoError(t, rows.Err())
 		return all
 	}
 	awaitReplica(t, db, channel, "Exec_Source_Log_Pos", s.End())

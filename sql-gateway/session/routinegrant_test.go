@@ -6,19 +6,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
-func grantsOf(t *testing.T, conn *sql.Conn) (lines []string) {
-	rows, err := conn.QueryContext(t.Context(), "show grants")
-	require.NoError(t, err)
-	defer rows.Close()
-	for rows.Next() {
-		var line string
-		require.NoError(t, rows.Scan(&line))
-		lines = append(lines, line)
-	}
-	require.NoError(t, rows.Err())
-	return lines
+func grantsOf(t *testing.T, conn *sql.Conn) []string {
+	t.Helper()
+	return sqltest.Column[string](t, conn, "show grants")
 }
 
 // Privileges on individual routines are granted and shown as in MySQL 9.7. A routine's creator receives them automatically, and
@@ -26,16 +20,12 @@ func grantsOf(t *testing.T, conn *sql.Conn) (lines []string) {
 func TestRoutineGrants(t *testing.T) {
 	parallel(t)
 	db := openAdmin(t, "caller", "maker", "may_call")
-	var name string
-	require.NoError(t, db.QueryRow("select database()").Scan(&name))
-	for _, stmt := range []string{
+	name := sqltest.Value[string](t, db, "select database()")
+	sqltest.Exec(t, db,
 		"create user caller, maker", "create role may_call",
 		"create procedure p() select 1", "create procedure q() select 2", "create function f() returns int deterministic return 3",
 		"grant execute on procedure p to caller", "grant execute, alter routine on function f to caller with grant option",
-		fmt.Sprintf("grant create routine on %s.* to maker", name),
-	} {
-		mustExec(t, db, stmt)
-	}
+		fmt.Sprintf("grant create routine on %s.* to maker", name))
 	caller, maker := mustLogin(t, serverOf(t), "caller", "", name), mustLogin(t, serverOf(t), "maker", "", name)
 	require.Equal(t, []string{
 		"GRANT USAGE ON *.* TO `caller`@`%`",
@@ -80,19 +70,14 @@ func TestRoutineGrants(t *testing.T) {
 func TestTriggerColumnAsArgument(t *testing.T) {
 	parallel(t)
 	db := openAdmin(t, "assigner")
-	for _, stmt := range []string{
+	sqltest.Exec(t, db,
 		"create user assigner", "create table t (a int)", "grant trigger, update (a) on t to assigner",
 		"create procedure sets(out x int) set x = 66", "create procedure adds(inout x int) set x = x + 1",
 		"grant execute on procedure sets to assigner", "grant execute on procedure adds to assigner",
 		"create definer = assigner trigger inserts before insert on t for each row call sets(new.a)",
 		"create definer = assigner trigger updates before update on t for each row call adds(new.a)",
-		"insert into t values (0)",
-	} {
-		mustExec(t, db, stmt)
-	}
+		"insert into t values (0)")
 	_, err := db.Exec("update t set a = 1")
 	requireCode(t, 1143, err)
-	var a int
-	require.NoError(t, db.QueryRow("select a from t").Scan(&a))
-	require.Equal(t, 66, a)
+	require.Equal(t, 66, sqltest.Value[int](t, db, "select a from t"))
 }

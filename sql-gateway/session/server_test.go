@@ -1,6 +1,7 @@
 package session_test
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -19,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // open connects with a database of the test's own.
@@ -27,13 +29,9 @@ func open(t *testing.T, params string) *sql.DB {
 	dsn := fmt.Sprintf("root@tcp(%s)/", serverOf(t).Addr())
 	admin, err := sql.Open("mysql", dsn)
 	require.NoError(t, err)
-	_, err = admin.Exec("create database if not exists " + name)
-	require.NoError(t, err)
+	sqltest.Exec(t, admin, "create database if not exists "+name)
 	require.NoError(t, admin.Close())
-	db, err := sql.Open("mysql", dsn+name+params)
-	require.NoError(t, err)
-	cleanup(t, func() { require.NoError(t, db.Close()) })
-	return db
+	return sqltest.Open(t, dsn+name+params)
 }
 
 // Clients of the Unix socket are those of this machine.
@@ -63,12 +61,7 @@ func mustExec(t *testing.T, db interface {
 	return res
 }
 
-func requireCode(t *testing.T, code uint16, err error) {
-	t.Helper()
-	var e *driver.MySQLError
-	require.ErrorAs(t, err, &e)
-	require.Equal(t, code, e.Number, e.Message)
-}
+var requireCode = sqltest.RequireCode
 
 // TestScripts runs texts of statements. Each statement prints its rows with a bar between values, or what it affected,
 // or its error.
@@ -113,40 +106,15 @@ func runStatement(conn *sql.Conn, text string, header bool, out *strings.Builder
 	if header {
 		fmt.Fprintln(out, strings.Join(cols, " | "))
 	}
-	printRows(rows, out)
-	for rows.NextResultSet() { // of a procedure
-		printRows(rows, out)
+	for more := true; more && err == nil; more = rows.NextResultSet() { // a procedure has several
+		var r sqltest.Result
+		r, err = sqltest.ReadSet(rows)
+		for _, line := range r.Lines(" | ", "NULL") {
+			fmt.Fprintln(out, line)
+		}
 	}
-	if err := rows.Err(); err != nil {
+	if err := cmp.Or(err, rows.Err()); err != nil {
 		printError(err, out)
-	}
-}
-
-func printRows(rows *sql.Rows, out *strings.Builder) {
-	cols, err := rows.Columns()
-	if err != nil {
-		printError(err, out)
-		return
-	}
-	for rows.Next() {
-		vals, dest := make([]sql.NullString, len(cols)), make([]any, len(cols))
-		for i := range vals {
-			dest[i] = &vals[i]
-		}
-		if err := rows.Scan(dest...); err != nil {
-			printError(err, out)
-			return
-		}
-		for i, v := range vals {
-			if i > 0 {
-				out.WriteString(" | ")
-			}
-			if !v.Valid {
-				v.String = "NULL"
-			}
-			out.WriteString(v.String)
-		}
-		out.WriteString("\n")
 	}
 }
 
@@ -189,8 +157,7 @@ func TestConcurrentIncrements(t *testing.T) {
 	for _, n := range done {
 		total += n
 	}
-	var n int
-	require.NoError(t, db.QueryRow("select n from t").Scan(&n))
+	n := sqltest.Value[int](t, db, "select n from t")
 	require.Equal(t, total, n)
 	require.Positive(t, n)
 }
@@ -209,9 +176,7 @@ func TestConflictAtCommit(t *testing.T) {
 	mustExec(t, b, "update t set n = 2")
 	require.NoError(t, a.Commit())
 	requireCode(t, sqlerr.CodeWriteConflict, b.Commit())
-	var sum int
-	require.NoError(t, db.QueryRow("select sum(n) from t").Scan(&sum))
-	require.Equal(t, 1, sum)
+	require.Equal(t, 1, sqltest.Value[int](t, db, "select sum(n) from t"))
 }
 
 func TestKillQuery(t *testing.T) {
@@ -221,8 +186,7 @@ func TestKillQuery(t *testing.T) {
 	victim, err := db.Conn(ctx)
 	require.NoError(t, err)
 	defer victim.Close()
-	var id int64
-	require.NoError(t, victim.QueryRowContext(ctx, "select connection_id()").Scan(&id))
+	id := sqltest.Value[int64](t, victim, "select connection_id()")
 	failed := make(chan error)
 	go func() {
 		_, err := victim.ExecContext(ctx, "do sleep(600)")
@@ -300,8 +264,7 @@ func TestPreparedKeepsItsDatabase(t *testing.T) {
 		st, err := conn.PrepareContext(t.Context(), "select concat(database(), count(*)) from t")
 		require.NoError(t, err)
 		defer st.Close()
-		_, err = conn.ExecContext(t.Context(), "use information_schema")
-		require.NoError(t, err)
+		sqltest.Exec(t, conn, "use information_schema")
 		require.NoError(t, st.QueryRow().Scan(&got))
 		require.Equal(t, home+"0", got)
 		require.NoError(t, conn.QueryRowContext(t.Context(), "select database()").Scan(&got))
@@ -368,16 +331,12 @@ func TestDDLWaits(t *testing.T) {
 	other, err := db.Conn(ctx)
 	require.NoError(t, err)
 	defer other.Close()
-	_, err = other.ExecContext(ctx, "set lock_wait_timeout = 1")
-	require.NoError(t, err)
+	sqltest.Exec(t, other, "set lock_wait_timeout = 1")
 	_, err = other.ExecContext(ctx, "alter table t add index (a)")
 	requireCode(t, mysql.ErrLockWaitTimeout, err)
 	require.NoError(t, txn.Commit())
-	_, err = other.ExecContext(ctx, "alter table t add index (a)")
-	require.NoError(t, err)
-	var n int
-	require.NoError(t, db.QueryRow("select count(*) from t use index (a) where a = 1").Scan(&n))
-	require.Equal(t, 1, n)
+	sqltest.Exec(t, other, "alter table t add index (a)")
+	require.Equal(t, 1, sqltest.Value[int](t, db, "select count(*) from t use index (a) where a = 1"))
 }
 
 // TestUniqueOverDuplicates: an index that the rows do not allow is refused and leaves nothing behind.
@@ -404,8 +363,7 @@ func TestReplicaRead(t *testing.T) {
 	tx, err := db.Begin()
 	require.NoError(t, err)
 	mustExec(t, tx, "update t set n = n + 1 where id = 1")
-	var sum int
-	require.NoError(t, tx.QueryRow("select sum(n) from t").Scan(&sum))
+	sum := sqltest.Value[int](t, tx, "select sum(n) from t")
 	require.Equal(t, 31, sum)
 	require.NoError(t, tx.Commit())
 	require.NoError(t, db.QueryRow("select n from t where id = 1").Scan(&sum))

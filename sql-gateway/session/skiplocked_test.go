@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // sessions are connections to one database.
@@ -20,10 +22,7 @@ func sessions(t *testing.T, n int) []*sql.Conn {
 	db := open(t, "")
 	out := make([]*sql.Conn, n)
 	for i := range out {
-		conn, err := db.Conn(context.Background())
-		require.NoError(t, err)
-		cleanup(t, func() { require.NoError(t, conn.Close()) })
-		out[i] = conn
+		out[i] = sqltest.Connect(t, db)
 	}
 	return out
 }

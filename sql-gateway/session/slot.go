@@ -94,6 +94,9 @@ func (s *Session) admitText(ctx context.Context, text string, prepares bool) err
 // ReserveCommand implements wire.Session.
 func (s *Session) ReserveCommand(ctx context.Context, c wire.LargeCommand) error {
 	head := string(c.Text[:min(len(c.Text), longText)])
+	if p, ok := c.Executes.(*prepared); ok {
+		head = p.text[:min(len(p.text), longText)]
+	}
 	inserts := c.Arrived && s.startsWith(head, "insert", "replace")
 	if c.Arrived && !inserts { // the rows of these get no syntax tree
 		c.Bytes += listItemBytes * bytes.Count(c.Text, []byte(","))

@@ -61,7 +61,7 @@ func (src source) Processes() []infoschema.Process {
 			list[i].State = infoschema.MetadataLockState
 		}
 	}
-	return list
+	return append(list, src.e.s.gw.Connections.Events(src.sees)...)
 }
 
 // Compatibility implements infoschema.Source.

@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 func startSpillingGateway(t *testing.T, fs *spill.MemFS) *Server {
@@ -55,19 +56,16 @@ func outcomeOf(t *testing.T, c *client, text string) (lines []string, err error)
 }
 
 func createSpillTables(t *testing.T, c *client, database string) {
-	for _, text := range []string{
-		"create database " + database, "use " + database,
+	sqltest.Exec(t, c,
+		"create database "+database, "use "+database,
 		"create table n (i int primary key)",
-		"insert into n with recursive s(i) as (select 0 union all select i + 1 from s where i < 39) " +
+		"insert into n with recursive s(i) as (select 0 union all select i + 1 from s where i < 39) "+
 			"select a.i * 40 + b.i from s a, s b",
 		"create table p (id int primary key, u int, v int, pad varchar(200), unique key (u), key (v))",
 		"create table c (id int primary key, p int, foreign key (p) references p (id) on delete cascade on update cascade)",
 		"create table total (id int primary key, n int)", "insert into total values (1, 0)",
 		"create table counted (id int primary key)",
-		"create trigger count_rows after insert on counted for each row update total set n = n + 1",
-	} {
-		c.exec(t, text)
-	}
+		"create trigger count_rows after insert on counted for each row update total set n = n + 1")
 }
 
 // spillScript has statements, and after "!" the errors that they must end with.

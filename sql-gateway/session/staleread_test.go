@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // moment is a time of the cluster's, as a literal: what was committed before is seen there, what begins after is not.
@@ -32,48 +33,17 @@ func moment(t *testing.T) string {
 }
 
 // lines are the rows of a query, values with bars between.
-func lines(t *testing.T, conn *sql.Conn, query string, args ...any) (out []string) {
+func lines(t *testing.T, conn *sql.Conn, query string, args ...any) []string {
 	t.Helper()
-	rows, err := conn.QueryContext(context.Background(), query, args...)
-	require.NoError(t, err, query)
-	defer rows.Close()
-	cols, err := rows.Columns()
-	require.NoError(t, err)
-	for rows.Next() {
-		vals, ptrs := make([]sql.NullString, len(cols)), make([]any, len(cols))
-		for i := range vals {
-			ptrs[i] = &vals[i]
-		}
-		require.NoError(t, rows.Scan(ptrs...))
-		line := ""
-		for i, v := range vals {
-			if i > 0 {
-				line += "|"
-			}
-			line += v.String
-		}
-		out = append(out, line)
-	}
-	require.NoError(t, rows.Err())
-	return out
+	return sqltest.Query(t, conn, query, args...).Lines("|", "")
 }
 
 func pastConn(t *testing.T) *sql.Conn {
 	t.Helper()
-	conn, err := open(t, "").Conn(context.Background())
-	require.NoError(t, err)
-	cleanup(t, func() { require.NoError(t, conn.Close()) })
-	do(t, conn, "create table mark (a int)")
-	return conn
+	return sqltest.Connect(t, open(t, ""), "create table mark (a int)")
 }
 
-func do(t *testing.T, conn *sql.Conn, statements ...string) {
-	t.Helper()
-	for _, s := range statements {
-		_, err := conn.ExecContext(context.Background(), s)
-		require.NoError(t, err, s)
-	}
-}
+var do = sqltest.Exec
 
 // refused runs a statement that has to fail.
 func refused(t *testing.T, conn *sql.Conn, code uint16, message, statement string, args ...any) {

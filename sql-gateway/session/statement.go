@@ -42,6 +42,8 @@ type statement struct {
 	into []string
 	// returns is the whole statement if it has a RETURNING clause. node is then its INSERT.
 	returns *dialect.ReturningStmt
+	// exports is the whole statement if it is COPY. node is then its query.
+	exports *dialect.CopyStmt
 	// rowSink, if not nil, receives the rows of a query instead of the client.
 	rowSink func(*result) error
 	// imports is the IMPORT INTO statement that node implements, or nil.
@@ -80,18 +82,24 @@ func isQuery(node ast.StmtNode) bool {
 	}
 }
 
-// setTree sets node and returns from a syntax tree.
+// setTree sets node, returns and exports from a syntax tree.
 func (st *statement) setTree(tree ast.StmtNode) {
 	st.node = tree
 	if st.returns, _ = tree.(*dialect.ReturningStmt); st.returns != nil {
 		st.node = st.returns.Insert
 	}
+	if st.exports, _ = tree.(*dialect.CopyStmt); st.exports != nil {
+		st.node = st.exports.Query
+	}
 }
 
 // tree is the inverse of setTree. It has all parameter markers of the statement.
 func (st *statement) tree() ast.StmtNode {
-	if st.returns != nil {
+	switch {
+	case st.returns != nil:
 		return st.returns
+	case st.exports != nil:
+		return st.exports
 	}
 	return st.node
 }
@@ -121,7 +129,12 @@ func (st *statement) digestText() string {
 }
 
 // label returns TiDB's name for the statement's type.
-func (st *statement) label() string { return dialect.Label(st.syntax()) }
+func (st *statement) label() string {
+	if st.exports != nil {
+		return "Copy"
+	}
+	return dialect.Label(st.syntax())
+}
 
 // syntax returns the statement's syntax tree, without the rows of a bulk INSERT.
 func (st *statement) syntax() ast.StmtNode {

@@ -27,7 +27,7 @@ var harmlessSyntax = map[string]string{
 		CreateViewStmt.SchemaCols DatabaseOptionType.DatabaseOptionNone DeleteStmt.BeforeFrom
 		ExecuteStmt.BinaryArgs ExecuteStmt.FromGeneralStmt ExecuteStmt.IdxInMulti ExecuteStmt.PrepStmt
 		ExecuteStmt.PrepStmtId FieldsClause.OptEnclosed FuncCallExpr.Tp
-		InsertStmt.Setlist Join.ExplicitParens KillStmt.TiDBExtension LoadDataStmt.Columns
+		InsertStmt.Setlist Join.ExplicitParens LoadDataStmt.Columns
 		OrderByClause.ForUnion
 		PatternLikeOrIlikeExpr.PatChars PatternLikeOrIlikeExpr.PatTypes PatternRegexpExpr.Re
 		PatternRegexpExpr.Sexpr PositionExpr.P ResourceGroupOption.StrValue SelectField.Auxiliary SelectField.AuxiliaryColInAgg
@@ -53,7 +53,6 @@ var harmlessSyntax = map[string]string{
 	`,
 	"there is nothing to flush: tables are not held open, and logs and privileges are always current": `
 		FlushStmt.FlushObjects FlushStmt.IsCluster FlushStmt.Plugins
-		FlushStmtType.FlushClientErrorsSummary
 	`,
 	"the parser reports CASCADED if the clause is absent: package dialect reads the text": `
 		CreateViewStmt.CheckOption
@@ -63,15 +62,10 @@ var harmlessSyntax = map[string]string{
 		ColumnOptionType.ColumnOptionStorage
 		IndexOption.KeyBlockSize
 		TableOptionType.TableOptionAutoextendSize
-		TableOptionType.TableOptionAvgRowLength TableOptionType.TableOptionCheckSum
-		TableOptionType.TableOptionDelayKeyWrite
-		TableOptionType.TableOptionIetfQuotes TableOptionType.TableOptionKeyBlockSize
-		TableOptionType.TableOptionMaxRows TableOptionType.TableOptionMinRows TableOptionType.TableOptionPackKeys
+		TableOptionType.TableOptionIetfQuotes TableOptionType.TableOptionPackKeys
 		TableOptionType.TableOptionPageChecksum TableOptionType.TableOptionPageCompressed
-		TableOptionType.TableOptionPageCompressionLevel TableOptionType.TableOptionRowFormat
-		TableOptionType.TableOptionSecondaryEngineNull TableOptionType.TableOptionStatsAutoRecalc
-		TableOptionType.TableOptionStatsPersistent TableOptionType.TableOptionStatsSamplePages
-		TableOptionType.TableOptionStorageMedia TableOptionType.TableOptionTableCheckSum
+		TableOptionType.TableOptionPageCompressionLevel TableOptionType.TableOptionSecondaryEngineNull
+		TableOptionType.TableOptionStatsPersistent TableOptionType.TableOptionStorageMedia
 		TableOptionType.TableOptionTransactional
 	`,
 	"transactions always provide the stronger guarantee": `
@@ -242,6 +236,7 @@ var variableExceptions = map[string]string{
 	"gtid_next":                       "the code only restricts setting it",
 	"have_openssl":                    "it shows whether the gateway has a certificate",
 	"have_ssl":                        "it shows whether the gateway has a certificate",
+	"delay_key_write":                 "the code refers to the table option",
 	"ssl_cipher":                      "the code refers to a column of mysql.user",
 	"tls_version":                     "it shows whether the gateway has a certificate",
 	"tidb_enable_foreign_key":         "it can only be ON",

@@ -6,6 +6,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // A temporary table is visible only to the session that created it.
@@ -19,29 +21,19 @@ func TestTemporaryTablesBelongToASession(t *testing.T) {
 	b, err := db.Conn(ctx)
 	require.NoError(t, err)
 	defer b.Close()
-	for _, text := range []string{
-		"create temporary table t (id int primary key)", "insert into t values (1), (2)", "begin", "insert into t values (3)",
-	} {
-		_, err := a.ExecContext(ctx, text)
-		require.NoError(t, err)
-	}
+	sqltest.Exec(t, a,
+		"create temporary table t (id int primary key)", "insert into t values (1), (2)", "begin", "insert into t values (3)")
 	_, err = b.ExecContext(ctx, "insert into t values (1)")
 	requireCode(t, mysql.ErrNoSuchTable, err)
-	_, err = b.ExecContext(ctx, "create temporary table t (v varchar(10))")
-	require.NoError(t, err)
-	_, err = b.ExecContext(ctx, "insert into t values ('own')")
-	require.NoError(t, err)
-	var n int
-	require.NoError(t, a.QueryRowContext(ctx, "select count(*) from t").Scan(&n))
+	sqltest.Exec(t, b, "create temporary table t (v varchar(10))")
+	sqltest.Exec(t, b, "insert into t values ('own')")
+	n := sqltest.Value[int](t, a, "select count(*) from t")
 	require.Equal(t, 3, n)
-	_, err = a.ExecContext(ctx, "rollback")
-	require.NoError(t, err)
+	sqltest.Exec(t, a, "rollback")
 	require.NoError(t, a.QueryRowContext(ctx, "select count(*) from t").Scan(&n))
 	require.Equal(t, 2, n)
-	_, err = b.ExecContext(ctx, "create table t (id int)")
-	require.NoError(t, err)
-	_, err = b.ExecContext(ctx, "drop table t")
-	require.NoError(t, err)
+	sqltest.Exec(t, b, "create table t (id int)")
+	sqltest.Exec(t, b, "drop table t")
 	require.NoError(t, b.QueryRowContext(ctx, "select count(*) from t").Scan(&n))
 	require.Zero(t, n)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // countingPlacement counts a gateway's timestamp requests.
@@ -35,14 +36,11 @@ func TestLocksNeedNoTimestamps(t *testing.T) {
 	c, other := connect(t, startGateway(t, cfg)), connect(t, serverOf(t))
 	c.exec(t, "create database stamps")
 	defer other.exec(t, "drop database stamps")
-	for _, text := range []string{
+	sqltest.Exec(t, c,
 		"create table stamps.t (id int primary key, v int, unique (v))", "insert into stamps.t values (1, 10), (2, 20), (3, 30), (4, 40)",
 		"create table stamps.p (id int primary key)",
 		"create table stamps.c (id int primary key, p int, foreign key (p) references stamps.p (id))",
-		"insert into stamps.p values (1), (2)", "insert into stamps.c values (1, 1)",
-	} {
-		c.exec(t, text)
-	}
+		"insert into stamps.p values (1), (2)", "insert into stamps.c values (1, 1)")
 	require.Equal(t, int64(4), other.ask(t, "select count(*) from stamps.t"))
 
 	c.exec(t, "begin")

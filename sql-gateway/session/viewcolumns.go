@@ -18,6 +18,7 @@ import (
 
 // Columns implements infoschema.Source. The stored columns of a view are those of its creation, and its tables and functions may
 // have changed since, so it binds the query again. That takes no locks, reads no rows and calls no stored function.
+// Nor does it open files, so a view that reads any has its stored columns.
 func (src source) Columns(t *schema.Table) []*schema.Column {
 	if t.View == nil || t.Virtual {
 		return t.Named()
@@ -25,11 +26,16 @@ func (src source) Columns(t *schema.Table) []*schema.Column {
 	e := src.e
 	quiet := e.expr
 	quiet.Warnings = new(expr.Warnings) // those of the view's constants do not concern this statement
+	files := new(bind.UnopenedFiles)
 	c := &bind.Context{
 		Schema: unlockedTables{tables{e}}, Authorizer: bind.Trusted{}, DB: t.DB, Vars: signatures{functions{e}}, Expr: &quiet,
+		Files: files,
 	}
 	defer e.inView()() // a temporary table may have the name
 	bound, err := bind.Query(c, selectAll(&ast.TableName{Schema: ast.NewCIStr(t.DB), Name: ast.NewCIStr(t.Name)}))
+	if files.Met && clienterr.Code(e.ctx, err) != mysql.ErrViewInvalid {
+		return t.Named()
+	}
 	if err == nil {
 		return ddl.ViewColumns(bound.Fields)
 	}

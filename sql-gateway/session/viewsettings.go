@@ -68,8 +68,8 @@ func (v statementViews) HasSettingsOf(view *schema.Table) bool {
 func (v statementViews) DefinitionContext(view *schema.Table) *bind.Context {
 	e := v.e
 	own := e.s.newExecution(e.ctx, e.statement, new(measurement), nil, e.attempt)
-	if own.owner = e; e.reads.Intent == transaction.Unsettled {
-		own.reads.Intent = transaction.Unsettled
+	if own.owner = e; e.reads.Purpose == transaction.Unsettled {
+		own.reads.Purpose = transaction.Unsettled
 	}
 	own.m, own.env.Memory, own.readsViews = e.m, e.env.Memory, e.readsViews
 	own.reads.Tally, own.reads.StartTS, own.reads.Mode, own.reads.Views = e.reads.Tally, e.reads.StartTS, e.reads.Mode, e.viewReads()

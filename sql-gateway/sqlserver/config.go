@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"log/slog"
 	"net"
+	"net/netip"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -79,8 +80,12 @@ type Config struct {
 	ServerVersion string
 	// RootPassword guards the user root as long as no account was changed; empty is no password.
 	RootPassword string
-	// TLS configures encrypted connections of clients; nil: there are none.
+	// TLS configures encrypted connections of clients with the operator's certificate; nil: there is none.
 	TLS *tls.Config
+	// AutoTLS, unless it is nil, stands in for a missing TLS while the variable scree_auto_tls is ON.
+	AutoTLS *tls.Config
+	// Proxies are the networks from which the main listener accepts headers of the PROXY protocol.
+	Proxies []netip.Prefix
 	// SkipGrantTables admits only clients on this machine, and gives them all privileges.
 	SkipGrantTables bool
 	// InsecureListen says what happens if users without a password can connect from other machines; empty is ListenWarn.

@@ -87,13 +87,16 @@ func (s *Server) serveConn(nc net.Conn, quiet bool, relay *wire.Relay) uint64 {
 	return s.gw.Connections.Accept(nc, s.gw.Peers.Member.Number(), quiet, func(id uint64) {
 		conn := wire.NewConn(id, nc, backend{s}, s.gw.Log)
 		conn.CountIn(&s.gw.Connections.Totals.Traffic)
+		if _, relayed := nc.(*relayedConn); !relayed {
+			conn.TrustProxies(s.cfg.Proxies)
+		}
 		if relay != nil {
 			conn.Relay(relay)
 		}
 		s.gw.Tasks.Go(func() {
 			defer s.guardLogin(nc)()
 			if err := conn.Serve(s.gw.Tasks.Context()); err != nil {
-				s.gw.Log.Info("connection ended", "id", conn.ID(), "client", nc.RemoteAddr(), "err", err)
+				s.gw.Log.Info("connection ended", "id", conn.ID(), "client", conn.RemoteAddr(), "err", err)
 			}
 			s.sessions.Delete(id)
 			s.gw.Connections.Disconnected(id)

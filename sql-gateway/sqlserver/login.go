@@ -80,7 +80,7 @@ func (b backend) login(ctx context.Context, l *wire.Login) error {
 			return sqlerr.Errorf(mysql.ErrAccessDenied, "Access denied for user '%s'@'%s': %s", l.User, l.Host, skipGrantTablesHint)
 		}
 		return nil
-	case network && l.TLS == nil && b.gw.Globals.On("require_secure_transport"):
+	case network && l.TLS == nil && b.gw.Globals.On(requireTLS):
 		return sqlerr.Errorf(codeInsecure, "Connections using insecure transport are prohibited while --require_secure_transport=ON.")
 	}
 	a := b.gw.Catalog.Accounts().Get(account.Name{User: l.Account.User, Host: l.Account.Host})

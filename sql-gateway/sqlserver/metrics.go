@@ -1,6 +1,8 @@
 package sqlserver
 
 import (
+	"strings"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/scree-db/scree/codec/tso"
@@ -36,6 +38,11 @@ var (
 	backupFailingDesc = prometheus.NewDesc("scree_backup_failing",
 		"1 if the last attempt of a schedule to write its log, take a full backup or delete expired backups has failed.",
 		[]string{"schedule"}, nil)
+	replicationDelayDesc = prometheus.NewDesc("scree_replication_delay_seconds",
+		"Time for which a replication channel may lack its source's transactions. It keeps growing while the channel is not connected.",
+		[]string{"channel"}, nil)
+	replicatingDesc = prometheus.NewDesc("scree_replication_connected",
+		"1 if a replication channel reads the log of its source, and 0 if it is stopped or cannot connect.", []string{"channel"}, nil)
 )
 
 var _ prometheus.Collector = (*Server)(nil)
@@ -46,6 +53,7 @@ func (s *Server) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		connectionsDesc, runningDesc, memoryDesc, queueDesc, waitedDesc, retriesDesc, timeoutsDesc, uptimeDesc,
 		slotsDesc, admissionDesc, admissionWaitDesc, restorableDesc, logIntervalDesc, backupFailingDesc,
+		replicationDelayDesc, replicatingDesc,
 	} {
 		ch <- d
 	}
@@ -84,6 +92,18 @@ func (s *Server) Collect(ch chan<- prometheus.Metric) {
 		gauge(restorableDesc, float64(tso.Time(schedule.Latest()).Unix()), schedule.Name)
 		gauge(logIntervalDesc, schedule.LogEvery.Seconds(), schedule.Name)
 		gauge(backupFailingDesc, failing, schedule.Name)
+	}
+	now := s.gw.Clock.Now()
+	for _, c := range s.gw.Channels.Known() {
+		connected := 0.0
+		if c.IsAlive(now) && c.State.Connected {
+			connected = 1
+		}
+		name := strings.ToValidUTF8(c.Channel.Name, "?")
+		gauge(replicatingDesc, connected, name)
+		if !c.State.Complete.IsZero() {
+			gauge(replicationDelayDesc, max(now.Sub(c.State.Complete).Seconds(), 0), name)
+		}
 	}
 }
 

@@ -7,7 +7,6 @@ package sqlserver
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"log/slog"
 	"net"
@@ -95,7 +94,7 @@ func New(cfg Config) (_ *Server, err error) {
 		return nil, err
 	}
 	g.Globals = sysvar.NewGlobals(sysvar.Options{
-		Fixed: s.fixedVars(), Store: g.Peers, Check: s.checkGlobal, Changed: s.applyVariable,
+		Fixed: s.fixedVars(), Store: g.Peers, Check: s.checkGlobal, Changed: s.applyVariable, Derive: s.describeTLS,
 		SetGC:            func(ctx context.Context, name, val string) error { return jobs.SetGC(ctx, g, name, val) },
 		SetCompatibility: g.Catalog.SetCompatibility,
 	})
@@ -139,7 +138,9 @@ func (s *Server) addServices() {
 	g, cfg := s.gw, s.cfg
 	g.ReadModule = g.Catalog.Module
 	g.Tables.Exists = func(table int64) bool { return g.Catalog.Current().EntryByID(table) != nil }
-	g.Reads = &read.Gateway{Client: g.Client, Catalog: g.Catalog, Usage: &g.Tables}
+	g.Reads = &read.Gateway{
+		Client: g.Client, Catalog: g.Catalog, Usage: &g.Tables, Files: g.Files, SignForStores: g.Peers.Password, Stores: cfg.Backups,
+	}
 	g.Transactions = &transaction.Gateway{
 		Client: g.Client, Catalog: g.Catalog, SafePoints: cfg.SafePoints, Insight: g.Insight, ReadOnly: g.ReadOnly,
 	}
@@ -180,7 +181,7 @@ func (s *Server) openCatalog() (err error) {
 // joinCluster registers this gateway with the placement driver.
 func (s *Server) joinCluster() error {
 	return s.gw.Peers.Join(s.gw.Tasks.Context(), coordination.Options{
-		Etcd: s.cfg.Etcd, Lease: s.lease, Logger: s.gw.Log,
+		Etcd: s.cfg.Etcd, Lease: s.lease, Logger: s.gw.Log, InitialVariables: s.initialVariables(),
 		Gateway: coordination.Gateway{
 			ID: s.cfg.GatewayID, Addr: cmp.Or(s.cfg.AdvertiseAddr, s.Addr().String()),
 			StatusAddr: s.cfg.StatusAddr, Version: s.Version(), Revision: s.cfg.Revision, Started: s.gw.Started,
@@ -201,9 +202,6 @@ func (s *Server) spreadsTables(ctx context.Context) bool {
 
 // Addr is where the server listens.
 func (s *Server) Addr() net.Addr { return s.listeners.main.Addr() }
-
-// TLS returns the configuration for encrypted client connections, or nil if there is none.
-func (s *Server) TLS() *tls.Config { return s.cfg.TLS }
 
 // Gateway returns the parts that the server's sessions share.
 func (s *Server) Gateway() *session.Gateway { return s.gw }

@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
-	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // fixedVars are the variables whose values are this server's alone.
@@ -36,9 +35,7 @@ func (s *Server) fixedVars() map[string]string {
 	if s.cfg.Files != nil {
 		vars["secure_file_priv"] = s.cfg.Files.Dir()
 	}
-	if s.cfg.TLS != nil {
-		vars["have_ssl"], vars["have_openssl"], vars["tls_version"] = "YES", "YES", "TLSv1.2,TLSv1.3"
-	}
+	s.describeTLS(vars)
 	if s.cfg.Changes != nil {
 		maps.Copy(vars, binlog.Variables(s.cfg.Changes))
 	}
@@ -51,18 +48,14 @@ func (s *Server) fixedVars() map[string]string {
 	return vars
 }
 
-// codeNoSecureTransport is ER_NO_SECURE_TRANSPORTS_CONFIGURED.
-const codeNoSecureTransport = 3160
-
 // checkGlobal rejects values of global variables that this server cannot support. For example, require_secure_transport without TLS
 // would lock out all clients.
 func (s *Server) checkGlobal(ctx context.Context, name, val string) error {
 	if err := transaction.CheckSetting(ctx, s.gw.Client, name, val); err != nil {
 		return err
 	}
-	if name == "require_secure_transport" && val == "ON" && s.cfg.TLS == nil {
-		return sqlerr.Errorf(codeNoSecureTransport,
-			"No secure transports (SSL or Shared Memory) are configured, unable to set --require_secure_transport=ON.")
+	if err := s.checkTLSSetting(ctx, name, val); err != nil {
+		return err
 	}
 	return binlog.CheckSetting(s.cfg.Changes, name, val)
 }

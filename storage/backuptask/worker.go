@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"slices"
 	"time"
@@ -97,19 +98,11 @@ func (w Worker) RunDirect(ctx context.Context, t Task, job Job, location *object
 
 // checkStored returns an error unless this process sees a store's file in full, and may read it.
 func checkStored(ctx context.Context, location objectstore.Store, name string, size int64) error {
-	for o, err := range location.List(ctx, name) {
-		if err != nil {
-			return err
-		}
-		if o.Name == name && o.Size == size {
-			in, err := location.Get(ctx, name)
-			if err != nil {
-				return err
-			}
-			return in.Close()
-		}
+	stored, err := objectstore.Size(ctx, location, name)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && stored != size {
+		return fmt.Errorf("%s lacks the file %s that the store has written", location, name)
 	}
-	return fmt.Errorf("%s lacks the file %s that the store has written", location, name)
+	return err
 }
 
 // stopTimeout is how long a store may take to stop a task. It exceeds the time for which an ingestion in flight is awaited.

@@ -86,7 +86,7 @@ func (b *Block) Zone(col int) Zone {
 	z := &b.zones[col]
 	if z.Rows == 0 {
 		if *z = zoneOf(b.v.columns[col].kind, column.Gather(b.v.state.values[col], b.patch.added)); len(b.patch.copies) > 0 {
-			*z = z.union(b.baseZone(col))
+			*z = unionZone(*z, b.baseZone(col))
 		}
 	}
 	return *z

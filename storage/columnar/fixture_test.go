@@ -413,7 +413,7 @@ func checkBlockZone(t require.TestingT, b *Block, col int, a arrow.Array) {
 	require.True(t, z.Nulls >= a.NullN() && z.Rows-z.Nulls >= a.Len()-a.NullN(), "%+v lacks rows of %v", z, a)
 	require.True(t, z.Bounded || z.Nulls == z.Rows || z.Kind == column.Decimal128 || z.Kind == column.Decimal256, "%+v", z)
 	for i := 0; z.Bounded && i < a.Len(); i++ {
-		if a.IsValid(i) && !z.holds(a, i) {
+		if a.IsValid(i) && !zoneHolds(z, a, i) {
 			require.Failf(t, "value outside the zone", "%+v lacks %s", z, a.ValueStr(i))
 		}
 	}

@@ -113,12 +113,12 @@ func checkZone(t require.TestingT, z Zone, a arrow.Array) {
 	}
 	for i := range a.Len() {
 		if a.IsValid(i) {
-			require.True(t, z.holds(a, i), "%+v lacks %v", z, a)
+			require.True(t, zoneHolds(z, a, i), "%+v lacks %v", z, a)
 		}
 	}
 }
 
-func (z *Zone) holds(a arrow.Array, i int) bool {
+func zoneHolds(z Zone, a arrow.Array, i int) bool {
 	switch a := a.(type) {
 	case *array.Int64:
 		return z.Min.Int64 <= a.Value(i) && a.Value(i) <= z.Max.Int64

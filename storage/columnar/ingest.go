@@ -4,11 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 
-	"github.com/apache/arrow/go/v17/arrow"
-
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/storage"
 )
@@ -51,9 +47,8 @@ func (b *Build) isExpected(w storage.AppliedWrite, lower, upper []byte) bool {
 }
 
 // LoadIngested makes attached segments for the build's range from pairs, which have been ingested at the build's timestamp since
-// ExpectIngestion. They must be all that the ingestion had, and are not modified. columns is nil, or has what decoding them would
-// return for o.Columns.
-func (b *Build) LoadIngested(ctx context.Context, pairs *kvbatch.Pairs, columns []arrow.Array, o LoadOptions) error {
+// ExpectIngestion. They must be all that the ingestion had, and are not modified.
+func (b *Build) LoadIngested(ctx context.Context, pairs *kvbatch.Pairs, o LoadOptions) error {
 	b.s.mu.Lock()
 	ingested := b.sawIngestion
 	b.s.mu.Unlock()
@@ -64,10 +59,7 @@ func (b *Build) LoadIngested(ctx context.Context, pairs *kvbatch.Pairs, columns 
 	if err != nil {
 		return err
 	}
-	if columns != nil && (len(columns) != len(o.Columns) || len(columns) != len(schema.columns)) {
-		return fmt.Errorf("an ingestion has %d columns for segments with %d", len(columns), len(schema.columns))
-	}
-	l, rows := loader{Build: b, ctx: ctx, opts: o}, &ingestedRows{pairs: pairs, columns: columns}
+	l, rows := loader{Build: b, ctx: ctx, opts: o}, &ingestedRows{pairs: pairs}
 	var segments []*segment
 	for start := b.start; !bytes.Equal(start, b.end); {
 		g, err := l.nextIngestedSegment(schema, start, rows)
@@ -103,21 +95,8 @@ func (l *loader) nextIngestedSegment(schema *schema, start []byte, rows *ingeste
 
 // ingestedRows is the rowSource of pairs in memory. It never consumes a row that it does not return.
 type ingestedRows struct {
-	pairs   *kvbatch.Pairs
-	columns []arrow.Array // of pairs; may be nil
-	next    int
-}
-
-// copyColumns is rowReader.fill for rows that have columns.
-func (s *ingestedRows) copyColumns(k *rowBlock, size int) (more bool) {
-	first, end := s.next, min(s.next+size, s.pairs.Len())
-	for ; s.next < end; s.next++ {
-		k.keys.Append(s.pairs.Keys.At(s.next))
-	}
-	for i, b := range k.columns {
-		b.AppendRuns(s.columns[i], []column.Run{{Start: int32(first), End: int32(end)}})
-	}
-	return end < s.pairs.Len()
+	pairs *kvbatch.Pairs
+	next  int
 }
 
 // NextBatch implements rowSource.

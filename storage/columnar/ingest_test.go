@@ -5,10 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
@@ -36,18 +34,6 @@ func (f *fixture) ingestRange(from, to int, ts uint64) *kvbatch.Pairs {
 	return pairs
 }
 
-func decodeTestColumns(t *testing.T, pairs *kvbatch.Pairs) (columns []arrow.Array) {
-	var builders []*column.Builder
-	for _, ft := range testDecoder(testColumns).Types() {
-		builders = append(builders, column.NewBuilder(ft, 0))
-	}
-	require.NoError(t, testDecoder(testColumns).Decode(pairs, builders))
-	for _, b := range builders {
-		columns = append(columns, b.Array())
-	}
-	return columns
-}
-
 // Segments are made from ingested pairs only if these are the whole snapshot of the range. Later writes go to their deltas.
 func TestLoadIngested(t *testing.T) {
 	type step func(f *fixture, ts uint64)
@@ -60,10 +46,8 @@ func TestLoadIngested(t *testing.T) {
 		beforeBegin, beforeIngestion, afterIngestion step
 		err                                          error
 		shape                                        string
-		hasColumns                                   bool
 	}{
 		"alone":                     {shape: "BBBBB"},
-		"with columns":              {hasColumns: true, afterIngestion: update, shape: "PBBBB"},
 		"update":                    {afterIngestion: update, shape: "PBBBB"},
 		"earlier rows":              {beforeBegin: other, err: errNotEmpty, shape: "r"},
 		"another ingestion first":   {beforeIngestion: other, err: ErrBusy, shape: "r"},
@@ -89,13 +73,8 @@ func TestLoadIngested(t *testing.T) {
 			run(c.beforeIngestion)
 			pairs := f.ingestRange(0, 23, ts)
 			run(c.afterIngestion)
-			var columns []arrow.Array
-			if c.hasColumns {
-				columns = decodeTestColumns(t, pairs)
-				clear(pairs.Values.Data) // they must not be decoded again
-			}
 			if err == nil {
-				err = b.LoadIngested(t.Context(), pairs, columns, LoadOptions{Columns: testColumns, Pacer: testPacer{}})
+				err = b.LoadIngested(t.Context(), pairs, LoadOptions{Columns: testColumns, Pacer: testPacer{}})
 			}
 			b.Close()
 			require.ErrorIs(t, err, c.err)

@@ -123,9 +123,6 @@ func (r *rowReader) newBlock() *rowBlock {
 
 // fill reads up to size rows into a block. more is false at the end of the range.
 func (r *rowReader) fill(k *rowBlock, rows rowSource, size int) (more bool, err error) {
-	if ingested, ok := rows.(*ingestedRows); ok && ingested.columns != nil {
-		return ingested.copyColumns(k, size), r.opts.Pacer.Yield(r.ctx)
-	}
 	for pending := 0; k.keys.Len() < size; {
 		if k.undecoded == len(k.batches) {
 			k.batches = append(k.batches, new(kvbatch.Pairs))

@@ -12,25 +12,11 @@ import (
 	"github.com/scree-db/scree/storage"
 )
 
-// Zone bounds the values of a column in a block.
-type Zone struct {
-	Kind  column.Kind
-	Rows  int // of the block
-	Nulls int // rows that are NULL
-	// Bounded tells that Min <= v <= Max holds for all values that are not NULL, and that there are such. It is false for
-	// kinds Decimal128 and Decimal256.
-	Bounded  bool
-	Min, Max Bound
-}
+// Zone bounds the values of a column in a block. Its strings have at most 16 bytes.
+type Zone = column.Zone
 
-// Bound is a value, in the field of its kind: Int64 for Decimal64, too.
-type Bound struct {
-	Int64   int64
-	Uint64  uint64
-	Float64 float64
-	// Bytes is at most 16 bytes long, cut or rounded up if need be, in the order of bytes. A Max that is nil is no bound.
-	Bytes []byte
-}
+// Bound is a value of a Zone.
+type Bound = column.Bound
 
 // zone is the form in which zones are kept.
 type zone struct {
@@ -126,8 +112,8 @@ func zoneOf(k column.Kind, a arrow.Array) Zone {
 	return out
 }
 
-// union returns the zone of the rows of both zones.
-func (z Zone) union(other Zone) Zone {
+// unionZone returns the zone of the rows of both zones.
+func unionZone(z, other Zone) Zone {
 	out := Zone{Kind: z.Kind, Rows: z.Rows + other.Rows, Nulls: z.Nulls + other.Nulls}
 	if z.Nulls == z.Rows {
 		z = other
@@ -138,9 +124,10 @@ func (z Zone) union(other Zone) Zone {
 		return out
 	}
 	a, b := &z.Min, &other.Min
-	out.Min = Bound{min(a.Int64, b.Int64), min(a.Uint64, b.Uint64), min(a.Float64, b.Float64), storage.MinKey(a.Bytes, b.Bytes)}
+	out.Min = Bound{Int64: min(a.Int64, b.Int64), Uint64: min(a.Uint64, b.Uint64), Float64: min(a.Float64, b.Float64)}
+	out.Min.Bytes = storage.MinKey(a.Bytes, b.Bytes)
 	a, b = &z.Max, &other.Max
-	out.Max = Bound{max(a.Int64, b.Int64), max(a.Uint64, b.Uint64), max(a.Float64, b.Float64), nil}
+	out.Max = Bound{Int64: max(a.Int64, b.Int64), Uint64: max(a.Uint64, b.Uint64), Float64: max(a.Float64, b.Float64)}
 	if a.Bytes != nil && b.Bytes != nil {
 		out.Max.Bytes = storage.MaxKey(a.Bytes, b.Bytes)
 	}

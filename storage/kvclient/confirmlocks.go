@@ -28,7 +28,7 @@ func (t *Txn) confirmLocks(ctx context.Context, toLockedKeys func(sendKeys) erro
 		return err
 	}
 	if t.ranges.uninterrupted.Load() { // a leader that fails loses the locks in its memory
-		return toLockedKeys(confirmKeysRequest(t.startTS))
+		return toLockedKeys(confirmKeysRequest(t.startTS, t.sharedKeys()))
 	}
 	// A reader that finds the transaction dead removes the primary lock first.
 	alive, err := t.c.beat(ctx, t.startTS, t.pess.primary, func() uint64 { return 0 })
@@ -38,12 +38,29 @@ func (t *Txn) confirmLocks(ctx context.Context, toLockedKeys func(sendKeys) erro
 	return err
 }
 
-// confirmKeysRequest is the request that fails with ErrRolledBack unless a transaction still has its locks on keys.
-func confirmKeysRequest(startTS uint64) sendKeys {
+// sharedKeys returns the keys that the transaction shares. If it has spilled, all count as exclusive, which is the stricter check.
+func (t *Txn) sharedKeys() (shared map[string]bool) {
+	if t.buf.spill == nil && t.pess.hasShared {
+		shared = make(map[string]bool)
+		for _, key := range t.locked() {
+			shared[string(key)] = t.buf.lockOf(key) == lockedWith
+		}
+	}
+	return shared
+}
+
+// confirmKeysRequest is the request that fails unless a transaction can rely on its locks on keys.
+func confirmKeysRequest(startTS uint64, shared map[string]bool) sendKeys {
 	return func(ctx context.Context, st Store, r *Region, keys [][]byte) (*errorpb.Error, *kvrpcpb.KeyError, error) {
+		points := pointLocks(keys, storage.RangeIntent)
+		for i, key := range keys {
+			if shared[string(key)] {
+				points[i].Mode = storage.RangeShared
+			}
+		}
 		resp, err := st.KvPessimisticLock(ctx, &kvrpcpb.PessimisticLockRequest{
 			Context: r.Context(), StartVersion: startTS,
-			Mutations: storage.RangeMutations(storage.OpConfirmKeys, pointLocks(keys, storage.RangeIntent)),
+			Mutations: storage.RangeMutations(storage.OpConfirmKeys, points),
 		})
 		if errs := resp.GetErrors(); len(errs) > 0 {
 			return nil, errs[0], err

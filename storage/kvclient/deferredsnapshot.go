@@ -23,6 +23,8 @@ import (
 var errDeferredSnapshot = errors.New("kvclient: read from a deferred snapshot")
 
 // EnsureSnapshot gets the snapshot, if TxnOptions.DeferSnapshot has deferred it.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) EnsureSnapshot(ctx context.Context) error {
 	if !t.first.deferred {
 		return nil
@@ -32,6 +34,8 @@ func (t *Txn) EnsureSnapshot(ctx context.Context) error {
 
 // FirstSnapshotTS is StartTS, or the timestamp that a deferred snapshot has got. After EnsureSnapshot, it covers all commits that
 // were acknowledged before the transaction began.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) FirstSnapshotTS() uint64 { return max(t.startTS, t.first.ts) }
 
 // setDeferredSnapshot makes a new timestamp the snapshot, also in saved views. It becomes the start timestamp too, unless a store
@@ -72,6 +76,8 @@ const speculationPause = time.Second
 // write the key, the value is compared with the current one. An outdated value fails that call, Confirm and Commit with
 // *WriteConflictError. The caller must not expose what it has read, or an error that follows from it, before one of these two has
 // succeeded.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) ReadSpeculatively(ctx context.Context, key []byte) error {
 	t.speculates = t.pess == nil && t.opts.DeferSnapshot && t.opts.LocalReads && !t.c.speculation.active(t.c.opts.Now)
 	if !t.speculates || !t.first.deferred || t.speculation != nil {
@@ -127,4 +133,6 @@ func (t *Txn) commitBuffer(ctx context.Context) error {
 }
 
 // Speculates reports whether the transaction has a speculative read that is not validated yet.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Speculates() bool { return t.speculation != nil }

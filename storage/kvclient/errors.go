@@ -138,7 +138,7 @@ func keyError(e *kvrpcpb.KeyError) error {
 	case strings.HasPrefix(e.GetAbort(), "PessimisticLock"):
 		return fmt.Errorf("%w (%s)", ErrRolledBack, e.Abort) // the lock, or the whole transaction, is gone
 	case strings.HasPrefix(e.GetAbort(), storage.LockInterrupted):
-		return &SerializationError{}
+		return fmt.Errorf("%w: %w", ErrLockLost, &SerializationError{})
 	case e.GetAbort() != "":
 		return textError(e.Abort, "transaction aborted: ")
 	case e.GetRetryable() != "":

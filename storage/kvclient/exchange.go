@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/metapb"
+
 	"github.com/scree-db/scree/internal/feature"
 )
 
@@ -18,7 +20,7 @@ const (
 // exchangeStores caches the result of ExchangeStores. mu guards all fields and is held during a refresh.
 type exchangeStores struct {
 	mu     sync.Mutex
-	n      int
+	stores []*metapb.Store
 	remote bool
 	until  time.Time
 }
@@ -26,6 +28,17 @@ type exchangeStores struct {
 // ExchangeStores returns the number of stores in the cluster if all of them can exchange query rows with each other, and 0
 // otherwise. remote reports whether any store runs in another process than the client. The result is cached for 30 seconds.
 func (c *Client) ExchangeStores(ctx context.Context) (n int, remote bool) {
+	stores, remote := c.cachedExchangeStores(ctx)
+	return len(stores), remote
+}
+
+// ExchangeMembers returns the stores that ExchangeStores counts. The caller must not modify the result.
+func (c *Client) ExchangeMembers(ctx context.Context) []*metapb.Store {
+	stores, _ := c.cachedExchangeStores(ctx)
+	return stores
+}
+
+func (c *Client) cachedExchangeStores(ctx context.Context) (stores []*metapb.Store, remote bool) {
 	cached := &c.exchange
 	cached.mu.Lock()
 	defer cached.mu.Unlock()
@@ -33,31 +46,30 @@ func (c *Client) ExchangeStores(ctx context.Context) (n int, remote bool) {
 		ctx, cancel := context.WithTimeout(ctx, exchangeWait)
 		defer cancel()
 		cached.until = now.Add(exchangeWait)
-		if n, remote, err := c.findExchangeStores(ctx); err == nil { // on error, keep the cached result
-			cached.n, cached.remote, cached.until = n, remote, now.Add(exchangeAgeMax)
+		if stores, remote, err := c.findExchangeStores(ctx); err == nil { // on error, keep the cached result
+			cached.stores, cached.remote, cached.until = stores, remote, now.Add(exchangeAgeMax)
 		}
 	}
-	return cached.n, cached.remote
+	return cached.stores, cached.remote
 }
 
-func (c *Client) findExchangeStores(ctx context.Context) (n int, remote bool, err error) {
+func (c *Client) findExchangeStores(ctx context.Context) (stores []*metapb.Store, remote bool, err error) {
 	lister, ok := c.placement.(storeLister)
 	if !ok || !c.features.Active(feature.RowExchange) {
-		return 0, false, nil
+		return nil, false, nil
 	}
-	stores, err := lister.Stores(ctx)
-	if err != nil {
-		return 0, false, err
+	if stores, err = lister.Stores(ctx); err != nil {
+		return nil, false, err
 	}
 	for _, meta := range stores {
 		st, err := c.stores.get(ctx, meta.Id)
 		locator, ok := st.(interface{ InProcess() bool })
 		if err == nil && !ok { // the Dialer's stores do not support exchange
-			return 0, false, nil
+			return nil, false, nil
 		}
 		remote = remote || err == nil && !locator.InProcess()
 	}
-	return len(stores), remote, nil
+	return stores, remote, nil
 }
 
 // Store returns a connection to the store with the given ID.

@@ -21,6 +21,8 @@ type guards struct {
 // Optimistic transactions can also guard keys. Commit does not write these locks and does not verify that they were held
 // throughout; they are lost if a region's leader fails. Use them only for conditions that Commit checks anyway, such as those of
 // KeepReference, so that a conflicting transaction waits instead of failing.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exist map[string]bool, err error) {
 	if err := t.EnsureSnapshot(ctx); err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
+	"github.com/pingcap/tipb/go-tipb"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/kvbatch"
@@ -37,8 +38,7 @@ type Segments struct {
 	Scan []byte
 	// Range contains the rows. It gets no segments if it has others.
 	Range KeyRange
-	// Columns is nil, or has the columns of Scan for exactly the ingested rows, with TIMESTAMPs in UTC. A store in the same process
-	// uses them instead of decoding the rows. They are not sent to other stores.
+	// Deprecated: Columns is ignored. Stores decode the columns from the rows.
 	Columns []arrow.Array
 }
 
@@ -121,7 +121,6 @@ type Ingestion struct {
 	written []byte
 	// segments has the range that is left for the following batches. Its Scan is nil if no segments are wanted.
 	segments Segments
-	columns  ingestedColumns
 }
 
 type sentBatch struct {
@@ -143,6 +142,13 @@ func (c *Client) NewIngestion(ctx context.Context, ts uint64) *Ingestion {
 // BuildSegments has the stores make columnar segments from the pairs. Call it before Add.
 func (in *Ingestion) BuildSegments(s Segments) { in.segments = s }
 
+// WithColumns calls add.
+//
+// Deprecated: the columns are ignored. Stores decode them from the rows.
+func (in *Ingestion) WithColumns(_ []arrow.Array, _ []*tipb.FieldType, add func() error) error {
+	return add()
+}
+
 // Withdraw returns all pairs that have been added, and forgets them. It returns nil if some have already been sent.
 func (in *Ingestion) Withdraw() *kvbatch.Pairs {
 	if len(in.sent) > 0 || in.written != nil {
@@ -150,7 +156,6 @@ func (in *Ingestion) Withdraw() *kvbatch.Pairs {
 	}
 	pairs := cmp.Or(in.batch, new(kvbatch.Pairs))
 	in.batch = nil
-	in.columns.detach()
 	return pairs
 }
 
@@ -173,7 +178,6 @@ func (in *Ingestion) Add(key, val []byte) error {
 		reserve(in.batch, in.c.opts.sstableBytes())
 	}
 	in.batch.Append(key, val)
-	in.columns.added++
 	return nil
 }
 
@@ -215,8 +219,6 @@ func (in *Ingestion) End(err error) error {
 func (in *Ingestion) send(next []byte) {
 	batch, segments := in.batch, in.segments
 	segments.Range.End, in.segments.Range.Start = next, next
-	builders := in.columns.detach()
-	segments.Columns = arraysOf(builders, batch.Len())
 	sent := &sentBatch{last: bytes.Clone(batch.Keys.At(batch.Len() - 1))}
 	in.batch, in.sent = nil, append(in.sent, sent)
 	select {
@@ -234,9 +236,6 @@ func (in *Ingestion) send(next []byte) {
 		batch.Keys.Reset()
 		batch.Values.Reset()
 		ingestBatches.Put(batch)
-		if builders != nil {
-			in.columns.spare.Put(&builders)
-		}
 		return nil
 	})
 }
@@ -252,9 +251,6 @@ func (c *Client) ingestBatch(ctx context.Context, bo *Backoff, ts uint64, pairs 
 			return err
 		}
 		part, to := pairsInRegion(r, pairs, from)
-		if part.Len() < pairs.Len() { // the region has split
-			segments.Columns = nil
-		}
 		done, err := c.sendTo(ctx, bo, r, func(st Store, r *Region) (*errorpb.Error, error) {
 			importer, ok := st.(Importer)
 			if !ok {

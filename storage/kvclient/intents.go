@@ -23,11 +23,12 @@ type intents struct {
 	// progress, and is closed afterwards.
 	cancelFlush context.CancelFunc
 	sending     chan struct{}
-	cancelled   bool // a request may arrive after the commit
 }
 
 // DeclareWrite notes that a pessimistic transaction has written a key that it does not lock. LockIntents takes an intent on it. The
 // key must not change.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) DeclareWrite(key []byte) {
 	t.observeKey(key, false)
 	s := &t.ranges
@@ -41,12 +42,14 @@ func (t *Txn) DeclareWrite(key []byte) {
 		if s.escalated == nil {
 			s.escalated = make(map[string]bool)
 		}
-		s.escalated[string(r.Start)], s.unreplaced = true, true
+		s.escalated[string(r.Start)], s.unreplaced, s.stray = true, true, true
 	}
 	s.pending = append(s.pending, storage.ReadRange{Start: r.Start, End: r.End, Mode: storage.RangeIntent})
 }
 
 // HasPendingIntents reports whether LockIntents may have to make a request.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) HasPendingIntents() bool {
 	t.ranges.mu.Lock()
 	defer t.ranges.mu.Unlock()
@@ -55,6 +58,8 @@ func (t *Txn) HasPendingIntents() bool {
 
 // LockIntents takes the intents on all declared keys. It waits for the range locks of other transactions, and fails like Lock. If
 // beside is not nil, it runs meanwhile, so that its requests share the round trip.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) LockIntents(ctx context.Context, wait time.Duration, beside func() error) error {
 	s := &t.ranges
 	s.stopFlush()
@@ -90,7 +95,7 @@ func (s *rangeLocks) lockPending(ctx context.Context, call rangeCall) error {
 	if err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.pending, s.cancelled = append(s.pending, ranges...), s.cancelled || ctx.Err() != nil
+		s.pending, s.stray = append(s.pending, ranges...), s.stray || ctx.Err() != nil
 	}
 	return err
 }
@@ -116,6 +121,8 @@ func (s *rangeLocks) rolledBack() {
 
 // LockIntentsLater is LockIntents in the background, after a delay; see intentQueue. It goes on waiting until the transaction needs
 // the intents itself. The transaction does not wait for it, so it cannot be part of a deadlock.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) LockIntentsLater() {
 	s := &t.ranges
 	s.mu.Lock()

@@ -15,6 +15,8 @@ type KeySet struct {
 }
 
 // NewKeySet returns an empty set.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) NewKeySet() *KeySet { return &KeySet{t: t} }
 
 // keySetShare is the fraction, 1/4, of Options.SpillBytes that a set holds in memory.

@@ -23,6 +23,8 @@ type Lease interface {
 
 // SetLease makes the transaction's locks name a lease, and lets it commit only at a timestamp that the lease covers. It must
 // precede the first lock.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) SetLease(l Lease) {
 	if t.lease = l; t.c.features.Active(feature.LeasedLocks) { // earlier stores would copy the ID into every version
 		t.source = l.ID().Field()
@@ -45,6 +47,9 @@ func (c *Client) hasEnded(id LeaseID) bool {
 func (c *Client) isExpired(l *kvrpcpb.LockInfo, now uint64) bool {
 	return hasExpired(l, now) || c.isOrphan(l)
 }
+
+// anyRange is for a release that concerns only the store that gets it.
+var anyRange = []storage.ReadRange{{Start: []byte("t"), End: []byte("u"), Mode: storage.RangeIntent}}
 
 // releaseOrphanRanges removes the range locks of an orphan's transaction from the store that has reported it.
 func (c *Client) releaseOrphanRanges(ctx context.Context, bo *Backoff, l *kvrpcpb.LockInfo) error {

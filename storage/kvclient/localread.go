@@ -64,6 +64,8 @@ func (c *Client) barriersOf(store uint64) *leaderBarriers {
 }
 
 // Replicas returns the replicas for a small read at ReadTS through another Snapshot than the transaction's.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Replicas() ReadFrom { return t.replicasAt(t.snap.ts) }
 
 func (t *Txn) replicasAt(ts uint64) ReadFrom {

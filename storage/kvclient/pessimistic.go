@@ -78,6 +78,8 @@ func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait tim
 }
 
 // Holds reports whether Lock would have nothing to do for keys in a pessimistic transaction.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Holds(keys [][]byte) bool { return t.holdsAll(keys, lockedAlone) }
 
 // holdsAll reports whether takeLocks has nothing to do: all keys are locked, and none is an insert that has yet to be checked.
@@ -538,6 +540,8 @@ func pessimisticRollback(startTS, forUpdateTS uint64) sendKeys {
 }
 
 // HoldsLocks reports whether the transaction has taken a pessimistic lock and not released it.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) HoldsLocks() bool { return t.pess.locks() }
 
 // locks reports whether there are locks.

@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
@@ -129,7 +126,7 @@ func (call rangeCall) send(ctx context.Context, bo *Backoff, b rangeBatch, mayWa
 		call.s.lease.request(c.opts.Now(), req)
 		storage.SetLapsedCheck(req, relies && call.s.lease.hasLapsed(c.opts.Now()))
 		if call.op == storage.OpLockRanges {
-			call.s.noteStore(r, first.Mode != storage.RangeIntent)
+			call.s.noteRequest(r, b.ranges)
 		}
 		req.Context = r.Context()
 		req.Context.ResourceGroupTag, req.Context.TxnSource = tag[:], call.s.t.source
@@ -182,123 +179,14 @@ func (call rangeCall) resolve(
 }
 
 func (s *rangeLocks) request(op kvrpcpb.Op, ranges []storage.ReadRange) *kvrpcpb.PessimisticLockRequest {
-	return &kvrpcpb.PessimisticLockRequest{
+	req := &kvrpcpb.PessimisticLockRequest{
 		Mutations: storage.RangeMutations(op, ranges), StartVersion: s.t.startTS,
 		LockTtl: uint64(min(s.t.c.stretch(lockTTLMax), lockTTLStretched).Milliseconds()),
 	}
-}
-
-// noteStore records that the leader of r may get a lock. Locks never move to another store, so only those stores need to hear of
-// the transaction again.
-func (s *rangeLocks) noteStore(r *Region, unreplaced bool) {
-	s.requested.Store(true)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.unreplaced = s.unreplaced || unreplaced
-	if !slices.ContainsFunc(s.stores, func(known *Region) bool { return known.Leader.GetStoreId() == r.Leader.GetStoreId() }) {
-		s.stores = append(s.stores, r)
+	if op == storage.OpUnlockRanges || op == storage.OpRenewRanges || op == storage.OpReleaseRanges {
+		storage.SetLeaderCheck(req)
 	}
-	if s.stopBeat == nil {
-		t, life := s.t, txnLifeMax
-		if t.pess == nil { // a bulk write is optimistic
-			life = bulkLifeMax
-		}
-		s.stopBeat = t.c.startHeartbeat(&heartbeat{startTS: t.startTS, renew: s.renew}, t.c.opts.Now().Sub(t.began), lockTTLMax, life)
-	}
-}
-
-func (s *rangeLocks) noteUnreplaced() {
-	if s.requested.Load() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.unreplaced = true
-	}
-}
-
-// anyRange is for the operations that ignore their ranges.
-var anyRange = []storage.ReadRange{{Start: []byte("t"), End: []byte("u"), Mode: storage.RangeIntent}}
-
-func (s *rangeLocks) renew(ctx context.Context) {
-	sent := s.t.c.opts.Now()
-	s.mu.Lock()
-	stores := slices.Clone(s.stores)
-	s.mu.Unlock()
-	if s.broadcast(ctx, stores, storage.OpRenewRanges, anyRange) {
-		s.lease.renew(sent, s.t.c.opts.Now())
-	}
-}
-
-// release removes all range locks of the transaction. Others may wait for them, so they are gone when it returns, unless that would
-// take long.
-func (s *rangeLocks) release() {
-	s.stopFlush()
-	if stores := s.forget(); stores != nil {
-		s.broadcast(s.t.c.ctx, stores, storage.OpReleaseRanges, anyRange)
-	}
-}
-
-// releaseCommitted is release after a commit, which may have removed the locks already. store has committed it in one phase, unless
-// it is 0.
-func (s *rangeLocks) releaseCommitted(store uint64) {
-	s.mu.Lock()
-	unreplaced, late := s.unreplaced, s.cancelled
-	s.mu.Unlock()
-	if stores := s.forget(); unreplaced {
-		stores = slices.DeleteFunc(stores, func(r *Region) bool { return r.Leader.GetStoreId() == store && !late })
-		s.broadcast(s.t.c.ctx, stores, storage.OpReleaseRanges, anyRange)
-	}
-}
-
-// forget returns the stores that may have locks, and ends their renewal.
-func (s *rangeLocks) forget() (stores []*Region) {
-	if !s.requested.Load() {
-		return nil
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.stopBeat != nil {
-		s.stopBeat()
-	}
-	stores, s.stores, s.stopBeat = s.stores, nil, nil
-	return stores
-}
-
-// broadcast sends an operation that cannot fail to the leaders of regions. It gives up on a store after releaseMax. The locks there
-// then expire. It reports whether all stores have answered.
-func (s *rangeLocks) broadcast(ctx context.Context, regions []*Region, op kvrpcpb.Op, ranges []storage.ReadRange) bool {
-	if len(regions) == 0 {
-		return true
-	}
-	c := s.t.c
-	ctx, cancel := context.WithTimeout(ctx, c.stretch(releaseMax))
-	defer cancel()
-	var missed atomic.Bool
-	send := func(r *Region) {
-		req := s.request(op, ranges)
-		req.Context = r.Context()
-		s.lease.request(c.opts.Now(), req)
-		for bo := c.newBackoff(releaseMax / 8); ; {
-			st, err := c.stores.get(ctx, r.Leader.GetStoreId())
-			if err == nil {
-				_, err = st.KvPessimisticLock(ctx, req)
-			}
-			if err == nil {
-				return
-			}
-			if bo.wait(ctx, backoffStore, err) != nil {
-				c.opts.Logger.Warn("cannot reach a store about range locks; they will expire", "start_ts", req.StartVersion, "err", err)
-				missed.Store(true)
-				return
-			}
-		}
-	}
-	var others sync.WaitGroup
-	for _, r := range regions[1:] {
-		others.Go(func() { send(r) })
-	}
-	send(regions[0])
-	others.Wait()
-	return !missed.Load()
+	return req
 }
 
 // awaitKeys waits until no range lock is in the way of locking ascending keys in a mode. With OpLockRanges, it takes that mode on

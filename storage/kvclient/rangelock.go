@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -45,10 +46,12 @@ type rangeLocks struct {
 	mu        sync.Mutex
 	protected *rangeTree // nil if it is empty
 	bytes     int        // of protected
-	stores    []*Region  // a region of each store that may have locks
-	stopBeat  func()     // nil if stores is empty
+	sites     []lockSite // by ascending region ID
+	stopBeat  func()     // nil if sites is empty
 	// unreplaced is set if the stores may have locks other than intents on written keys, which a prewrite replaces.
 	unreplaced bool
+	// stray is set if some of those may be outside of the protected ranges, so that a one-phase commit does not check where they are.
+	stray bool
 	intents
 }
 
@@ -129,6 +132,8 @@ func (s *rangeLocks) protects(key []byte) bool {
 }
 
 // HoldsSince reports whether the transaction has held the lock of a key since it has read that at ts. It then needs no range lock.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) HoldsSince(key []byte, ts uint64) bool {
 	return t.buf.protects(&read{KeyRange: KeyRange{Start: key}, point: true, ts: ts})
 }
@@ -181,6 +186,8 @@ func (s *rangeLocks) protect(ranges []storage.ReadRange) {
 
 // ProtectRanges has Commit make sure that ranges could be locked, and have not changed since ts. It makes no request. This is
 // for an optimistic transaction that can be run again: Commit fails with *SerializationError instead of waiting long.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) ProtectRanges(locks []RangeLock, ts uint64) {
 	t.ranges.protect(t.ranges.unprotected(locks, ts))
 }
@@ -188,6 +195,8 @@ func (t *Txn) ProtectRanges(locks []RangeLock, ts uint64) {
 // RelyOnLocks records that the transaction does something that may be right only while it holds its locks, such as a read without
 // one. Commit then fails with *SerializationError if a store has lost a lock, and another transaction may have had a conflicting
 // one since. It has no effect before Weigh has been called and the transaction has locks. It is safe for concurrent use.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) RelyOnLocks() {
 	if n := t.ranges.weighed.Load(); t.pess != nil && (n > 1 || n == 1 && t.ranges.requested.Load()) {
 		t.ranges.uninterrupted.Store(true)
@@ -196,6 +205,8 @@ func (t *Txn) RelyOnLocks() {
 
 // Weigh counts the keys that the transaction has written or locked. Of the transactions in a deadlock that have been weighed, a
 // much lighter one fails in place of the one that closes the cycle.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Weigh() { t.ranges.weighed.Store(max(t.ranges.weighed.Load(), int64(1+t.Len()))) }
 
 // weight returns the weight of a request for so many keys or ranges.
@@ -207,6 +218,8 @@ func (s *rangeLocks) weight(requested int) storage.Weight {
 }
 
 // HasRanges reports whether Commit has ranges to check.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) HasRanges() bool {
 	t.ranges.mu.Lock()
 	defer t.ranges.mu.Unlock()
@@ -214,6 +227,8 @@ func (t *Txn) HasRanges() bool {
 }
 
 // CheckRanges makes the check of Commit now.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) CheckRanges(ctx context.Context) error {
 	return t.ranges.check(ctx, t.ranges.toCheck(), t.ReadTS())
 }
@@ -238,12 +253,20 @@ func (s *rangeLocks) check(ctx context.Context, ranges []storage.ReadRange, ts u
 	call.ts, call.uninterrupted = ts, s.uninterrupted.Load()
 	err := call.all(ctx, s.t.c.newBackoff(s.t.c.opts.WriteBudget), ranges)
 	if changed, ok := errors.AsType[*WriteConflictError](err); ok {
-		return &SerializationError{Key: changed.Conflict.GetKey()}
+		return s.conflictOn(changed.Conflict.GetKey())
 	}
 	if blocked, ok := errors.AsType[*LockTimeoutError](err); ok {
-		return &SerializationError{Key: blocked.Lock.GetKey()}
+		return s.conflictOn(blocked.Lock.GetKey())
 	}
 	return err
+}
+
+// conflictOn returns the error of a check that has met another transaction on a key.
+func (s *rangeLocks) conflictOn(key []byte) error {
+	if len(s.granted.within(pointLocks([][]byte{key}, storage.RangeSearch))) > 0 {
+		return fmt.Errorf("%w: %w", ErrLockLost, &SerializationError{Key: key})
+	}
+	return &SerializationError{Key: key}
 }
 
 // RangeLocker takes the range locks of one statement, which reads first and locks afterwards. If a range has changed in between,
@@ -266,6 +289,8 @@ const (
 )
 
 // RangeLocker returns the locker for a statement. It is not safe for concurrent use, and must be closed.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) RangeLocker() RangeLocker { return RangeLocker{t: t} }
 
 // Lock locks ranges until the transaction ends. It waits for all transactions that have locked or written keys in them. It returns
@@ -350,12 +375,13 @@ func (l *RangeLocker) Close() {
 		r.Mode = storage.RangeSearch
 		unused = s.outside(unused, r, func(rangeState) bool { return true })
 	}
-	stores := slices.Clone(s.stores)
 	s.mu.Unlock()
 	l.provisional = nil
 	s.granted.remove(unused)
-	for part := range slices.Chunk(unused, lockKeysMax) {
-		s.broadcast(l.t.c.ctx, stores, storage.OpUnlockRanges, part)
+	if len(unused) > 0 {
+		if s.sendByRegion(l.t.c.ctx, storage.OpUnlockRanges, unused, releaseMax) != nil {
+			s.noteUnreplaced() // they stay until the transaction ends
+		}
 	}
 }
 

@@ -37,6 +37,10 @@ func (e *SerializationError) Error() string {
 	return fmt.Sprintf("could not serialize the transaction: another one has written key %x in a range that it has read", e.Key)
 }
 
+// ErrLockLost accompanies a *SerializationError whose cause is that a store has lost a lock of the transaction, as in a crash, and
+// another transaction has changed or locked its keys.
+var ErrLockLost = errors.New("a lock was lost")
+
 // SetSerializable makes the transaction serializable: ReadNewest and Commit may then fail with *SerializationError. It must be
 // called before the first read or lock. Reads through Snapshot count too; for others, see TrackRead.
 func (t *Txn) SetSerializable() {
@@ -48,6 +52,8 @@ func (t *Txn) SetSerializable() {
 func (t *Txn) Serializable() bool { return t.first.reads != nil }
 
 // TrackRead adds ranges that the caller reads at ReadTS to the reads of a serializable transaction. It may be called concurrently.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) TrackRead(ranges ...KeyRange) {
 	if invariants.Enabled && (t.lazy || t.first.deferred) {
 		invariants.Failf("a read at ReadTS before the deferred timestamp is fetched could miss commits")
@@ -56,9 +62,13 @@ func (t *Txn) TrackRead(ranges ...KeyRange) {
 }
 
 // HasUnlockedReads reports whether ReadNewest would have to validate reads, and so might fail.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) HasUnlockedReads() bool { return t.Serializable() && t.first.reads.hasUnlocked(&t.buf) }
 
 // ReadSavepoint marks the reads of a serializable transaction for ForgetReads.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) ReadSavepoint() int {
 	if !t.Serializable() {
 		return 0
@@ -68,6 +78,8 @@ func (t *Txn) ReadSavepoint() int {
 
 // ForgetReads exempts the reads since a savepoint from validation, for a caller that has discarded all that depends on them. That
 // includes the reads of other goroutines.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) ForgetReads(savepoint int) {
 	if t.Serializable() {
 		t.first.reads.forget(savepoint)
@@ -76,6 +88,8 @@ func (t *Txn) ForgetReads(savepoint int) {
 
 // ChangedSince reports whether another transaction has changed a key in ranges between ts and ReadTS. It may also do so if one is
 // slow to commit there. The ranges may overlap, and the transaction need not be serializable.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) ChangedSince(ctx context.Context, ranges []KeyRange, ts uint64) (bool, error) {
 	reads := make([]*read, len(ranges))
 	for i, r := range ranges {

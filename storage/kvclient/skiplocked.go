@@ -14,11 +14,15 @@ import (
 // LockFree locks the first n of keys that are free, in the given order, and reports which keys it has locked. A key is free unless
 // another transaction holds it, or has changed it since ReadNewest. The stores skip such keys, so the number of requests does not
 // grow with the number of consumers of a queue. After an error, the keys that were locked before it stay locked.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) LockFree(ctx context.Context, keys [][]byte, n int) (locked []bool, err error) {
 	return t.lockFree(ctx, lockedAlone, keys, n)
 }
 
 // LockFreeShared is like LockFree, but takes shared locks.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) LockFreeShared(ctx context.Context, keys [][]byte, n int) (locked []bool, err error) {
 	return t.lockFree(ctx, t.c.sharedMode(), keys, n)
 }

@@ -45,10 +45,14 @@ const (
 )
 
 // Spilled reports whether the transaction has moved anything to temporary files; see Options.Spill.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Spilled() bool { return t.buf.spill != nil }
 
 // Err returns the *SpillError of a transaction whose temporary files have failed, and otherwise nil. A caller has to check it
 // before it relies on Written, Writes, WritesBackward or WrittenSince, which have no error of their own.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Err() error { return t.buf.err() }
 
 func (b *buffer) err() error {
@@ -60,6 +64,8 @@ func (b *buffer) err() error {
 
 // Pin records that the transaction's keys and values are parts of n further bytes, which they keep from being collected. That
 // counts towards Options.SpillBytes.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Pin(n int) { t.buf.pinned += n }
 
 // memory estimates what spilling would free.

@@ -102,6 +102,8 @@ func (t *Txn) snapshotAt(ts uint64) *Snapshot {
 
 // Single says that the transaction began with the one statement that it runs. Its start ts then exceeds the commit ts of
 // whatever was finished before the statement came, and Commit needs no other.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Single() {
 	if t.single = true; t.first.from == fromLocal {
 		t.first.from = fromLocalIfCovered
@@ -110,15 +112,21 @@ func (t *Txn) Single() {
 
 // CommitAfterNow makes the commit timestamp exceed every timestamp issued so far. It cancels Single, for a transaction that depends
 // on an event after its start.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) CommitAfterNow() { t.single = false }
 
 // Impatient makes Commit wait for other transactions' locks but for a moment, and then fail with *LockTimeoutError: for
 // transactions that can be run again, with Lock. Two that commit may wait for each other, and would not find out.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Impatient() { t.impatient = true }
 
 // Yield makes the Commit of an optimistic transaction fail with *WriteConflictError instead of waiting longer than holdingWaitMax
 // for a lock while it may hold others. That ends any deadlock that it is part of. It would conflict anyway if the lock's holder
 // commits.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Yield() { t.yields = true }
 
 // SetCommitWait bounds how long the Commit of a transaction that is not impatient waits for the locks of other transactions.
@@ -132,6 +140,8 @@ const holdingWaitMax = time.Second
 type Fence func(ctx context.Context) (max uint64, err error)
 
 // SetFence has Commit ask f before each request that may commit the transaction.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) SetFence(f Fence) { t.fence = f }
 
 // SetDiskFullOpt says how full the disks of stores may be for the transaction to write new data. Deletions are accepted while
@@ -143,6 +153,8 @@ func (t *Txn) SetDiskFullOpt(opt kvrpcpb.DiskFullOpt) { t.diskFull = opt }
 func (t *Txn) SetPriority(p kvrpcpb.CommandPri) { t.priority = p }
 
 // SetResourceControl has the transaction's requests belong to a resource group. It is called before the first.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) SetResourceControl(c ResourceControl) { t.first.control = c }
 
 // ImpatientWait is how long an impatient transaction waits for a lock.
@@ -291,6 +303,8 @@ func (t *Txn) write(key, val []byte, op kvrpcpb.Op) error {
 
 // Written returns what the buffer has for key: nil if it is to be deleted. ok is false for a key that the transaction has not written, or that a
 // bulk write has flushed.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Written(key []byte) (val []byte, ok bool) {
 	e := t.buf.get(key)
 	if e == nil || !e.exists() {
@@ -301,6 +315,8 @@ func (t *Txn) Written(key []byte) (val []byte, ok bool) {
 
 // HasWrites reports whether the buffer has a write in r: then a scan has to go through Scan, not through a pushed DAG. Never
 // in a bulk write, whose scans show the snapshot, and always if Err is not nil.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) HasWrites(r KeyRange) bool {
 	for range t.Writes(r) {
 		return true
@@ -310,16 +326,22 @@ func (t *Txn) HasWrites(r KeyRange) bool {
 
 // Writes iterates over the buffered writes in r in key order. A nil value is a deletion. The caller may retain keys and values
 // but must not modify them, and the transaction must not write during the iteration. Like HasWrites, it finds none in a bulk write.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) Writes(r KeyRange) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, val []byte) bool) { t.eachWrite(r, false, yield) }
 }
 
 // WritesBackward is Writes in descending key order.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) WritesBackward(r KeyRange) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, val []byte) bool) { t.eachWrite(r, true, yield) }
 }
 
 // CountWrites estimates the number of buffered writes in r without visiting them. It may include writes that were rolled back.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) CountWrites(r KeyRange) (n int) {
 	if t.bulk != nil {
 		return 0
@@ -369,6 +391,8 @@ func (t *Txn) RollbackTo(savepoint int) {
 
 // IntactWrites returns the savepoint of its previous call, or a lower one to which the transaction has rolled back since. What the
 // caller has derived from the writes before the result is still valid.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) IntactWrites() (savepoint int) {
 	savepoint, t.intactTo = t.intactTo, t.Savepoint()
 	return savepoint
@@ -387,6 +411,8 @@ func (t *Txn) Len() int {
 func (t *Txn) Bytes() int { return t.buf.bytes }
 
 // WrittenSince lists the keys that were written since the savepoint, some perhaps twice. See also EachWrittenSince.
+//
+// Deprecated: only the SQL gateway needs it.
 func (t *Txn) WrittenSince(savepoint int) (keys [][]byte) {
 	if !t.Spilled() {
 		return t.buf.writtenSince(savepoint)

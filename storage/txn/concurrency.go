@@ -6,9 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
-	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
@@ -45,8 +43,7 @@ type Concurrency struct {
 // synced says that in a term the region's former leaders have read and written nothing above a timestamp.
 type synced struct {
 	term, ts uint64
-	// A transaction with a later start timestamp has begun in this leadership, or else in the one before.
-	began, previousBegan uint64
+	began    uint64 // a transaction with a later start timestamp has begun in this term
 }
 
 // guard is the in-memory locks of one command: keys ascending, locks alike but for the key. Both are immutable once published.
@@ -124,15 +121,12 @@ func (c *Concurrency) CheckSafePoint(ts uint64) error {
 // term: above whatever former leaders read at, and not below what they wrote. A commit timestamp is handed out, or the
 // successor of one that was, before the commit is in the log. For a region that gains the keys of
 // another see Extend; one that a split has made gets it with its first leader.
-func (c *Concurrency) SetSynced(regionID, term, ts uint64) { c.SetSyncedAfter(regionID, term, ts, 0) }
-
-// SetSyncedAfter is SetSynced for a leadership whose predecessor has lasted for at least previous.
-func (c *Concurrency) SetSyncedAfter(regionID, term, ts uint64, previous time.Duration) {
+func (c *Concurrency) SetSynced(regionID, term, ts uint64) {
 	c.UpdateMaxTS(ts)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if term > c.synced[regionID].term {
-		c.synced[regionID] = synced{term, c.MaxTS(), ts, tso.Sub(ts, previous)}
+		c.synced[regionID] = synced{term, c.MaxTS(), ts}
 	}
 }
 
@@ -144,18 +138,6 @@ func (c *Concurrency) Extend(regionID uint64) {
 	defer c.mu.Unlock()
 	if s, ok := c.synced[regionID]; ok {
 		s.ts = c.MaxTS()
-		c.synced[regionID] = s
-	}
-}
-
-// forgetLeaderships makes the transactions up to newest, and those that have used the store, count as older than any leadership of
-// a region that is known.
-func (c *Concurrency) forgetLeaderships(regionID, newest uint64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if s, ok := c.synced[regionID]; ok {
-		s.began = max(c.MaxTS(), newest)
-		s.previousBegan = s.began
 		c.synced[regionID] = s
 	}
 }

@@ -47,9 +47,9 @@
 //	shared       writers, but no other share  likewise                                  the prewrite looks for a change
 //	range        see storage.RangeMode        in the leader's memory                    the commit scans for a change
 //
-// So a lock in memory only makes others wait, and a check at commit provides the safety. Locks on keys are replicated before a
-// planned change of leader or bounds (handover.go), and when one transaction has many. Range locks follow only a split
-// (rangetable.go), so a change that can wait does so until the region has none (drain.go).
+// So a lock in memory only makes others wait, and a check at commit provides the safety. All of them are replicated before a
+// planned change of leader or bounds (handover.go), so only a crash loses any (lostlocks.go). Locks on keys are also replicated
+// when one transaction has many.
 //
 // Manager.grant decides on each new lock on a key, and rangeRequest on each range. They cannot miss each other, because the one
 // runs under the key's latch and the other under a range latch. With early lock release, a lock passes to the next transaction as

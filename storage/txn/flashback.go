@@ -107,7 +107,7 @@ func (f *flashback) finish(ctx context.Context) error {
 	if err := f.m.store.FinishFlashback(ctx, f.at); err != nil {
 		return err
 	}
-	f.m.memory.unseal(f.at.ID, f.at.Term)
+	f.m.memory.unseal(f.at.ID, f.at.Term, f.at.Epoch.GetVersion())
 	return nil
 }
 

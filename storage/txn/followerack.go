@@ -29,15 +29,18 @@ func (p *prewrite) offerToFollower(g *guard, o *storage.WriteOptions) {
 
 // answerSynced returns the early response, and finishes the command in the background. If the write fails, the follower does not
 // acknowledge it, and the client repeats its request.
-func (p *prewrite) answerSynced(m *Manager, synced *syncedOnlyError) *kvrpcpb.PrewriteResponse {
+func (p *prewrite) answerSynced(m *Manager, synced *syncedOnlyError) (*kvrpcpb.PrewriteResponse, error) {
 	if invariants.Enabled && p.minCommitTS+p.onePCTS == 0 {
 		invariants.Failf("transaction %d is acknowledged early without in-memory locks", p.req.StartVersion)
 	}
-	p.piggyback.Synced = synced.at
+	resp, err := p.acknowledge(m)
+	if err == nil {
+		p.piggyback.Synced = synced.at
+	}
 	go func() {
 		if synced.applied(<-synced.outcome) == nil {
 			p.tellWaiting(m)
 		}
 	}()
-	return &kvrpcpb.PrewriteResponse{MinCommitTs: p.minCommitTS, OnePcCommitTs: p.onePCTS}
+	return resp, err
 }

@@ -3,35 +3,138 @@ package txn
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 
+	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
 )
 
-// What becomes of the pessimistic locks in memory when their region changes.
+// A leader hands over the locks in its memory before each planned end of a leadership, which is a transfer, a split or a merge:
 //
-// Before leadership is given away they are written through the log, as the last thing that depends on this leader: from
-// HandOver on further ones are stored too, until another leads or Resume says that the offer came to nothing. So it is before
-// a split, as the new regions may be led elsewhere.
+//	seal the region -> write its locks to the log -> the next leadership adopts them (Succeed)
+//	                                              -> or the change fails: withdraw them, and unseal
 //
-// What a hand-over has not reached, a split gives to the regions that come of it, in the step that makes those known. A new
-// region's locks are good for its first leader if that is on this store: in this term nobody else can have led it, so nobody
-// has written behind the locks. In a later one somebody may have, and they are dropped.
+// Locks on keys become stored locks, and so do further ones while the region is sealed. Range locks and the grant history travel
+// as the state of a storage.HandoverStore. A request that would change them in a sealed region fails as stale, and its client
+// repeats it at the successor.
+//
+// Invariant: the successor adopts every range lock of a transaction that may still commit. One change seals a region at a time.
 
-// Split takes the locks of a region along to the regions that its split resulted in, in key order. term is that in which
-// the split was proposed, and firstTerm the first in which the new regions can have a leader. It is called before anything is
-// read or written under the new descriptors, and does not wait.
-func (m *Manager) Split(region, term uint64, regions []*metapb.Region, firstTerm uint64) {
-	m.memory.split(region, term, regions, firstTerm)
-	m.rangeLocks.split(region, term, regions, firstTerm)
-	if known, led := m.conc.syncedIn(region, term); led {
-		m.rangeLocks.splitHistory(region, known, regions, firstTerm)
+// sealPoll is the pause of a handover that waits for an earlier one, and of a withdrawal that has failed.
+const sealPoll = 5 * time.Millisecond
+
+// Resume ends a handover. If the leadership has lasted, it withdraws the locks from the successor, and waits for that.
+type Resume func(context.Context)
+
+// HandOver prepares the end of this store's leadership of a region in term. The caller calls resume once the change has been made
+// or has failed, even after an error. The successor then treats the locks like those of a leader that has crashed.
+func (m *Manager) HandOver(ctx context.Context, regionID, term uint64) (resume Resume, err error) {
+	region, at, err := m.seal(ctx, regionID, term)
+	if err != nil {
+		return func(context.Context) {}, fmt.Errorf("seal region %d: %w", regionID, err)
+	}
+	if err = m.writeLocks(ctx, region, at); err != nil {
+		err = fmt.Errorf("hand over the locks of region %d: %w", regionID, err)
+	}
+	return func(ctx context.Context) { m.unseal(ctx, region, at) }, err
+}
+
+// seal waits until no other change has sealed a region, and seals its present leadership.
+func (m *Manager) seal(ctx context.Context, regionID, term uint64) (storage.Region, leadership, error) {
+	for region := (storage.Region{ID: regionID, Term: term}); ; {
+		snap, err := m.store.Snapshot(ctx, region, storage.ReadOptions{Lazy: true})
+		if err != nil {
+			return region, leadership{}, err
+		}
+		at, epoch := leadershipOf(snap), snap.Region().GetRegionEpoch()
+		if err := snap.Close(); err != nil {
+			return region, at, err
+		}
+		if m.rangeLocks.seal(at, m.handovers == nil || m.conc.Synced(regionID, term)) {
+			m.memory.seal(at.region, at.term, at.version)
+			return storage.Region{ID: regionID, Term: term, Epoch: epoch}, at, nil
+		}
+		if err := m.pause(ctx); err != nil {
+			return region, at, err
+		}
 	}
 }
+
+func (m *Manager) pause(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-m.opts.After(sealPoll):
+		return nil
+	}
+}
+
+// writeLocks writes the locks of a sealed leadership to its log. They add no data, and a store that is overloaded or almost full is
+// likely to give its leaders away, so they pass the flow control of writes.
+func (m *Manager) writeLocks(ctx context.Context, region storage.Region, at leadership) error {
+	pb := &kvrpcpb.Context{
+		RegionId: at.region, Term: at.term, Priority: kvrpcpb.CommandPri_High, DiskFullOpt: kvrpcpb.DiskFullOpt_AllowedOnAlmostFull,
+	}
+	if list, term := m.memory.between(at.region, nil, nil); term == at.term {
+		for batch := range slices.Chunk(list, resolveBatch) {
+			if err := m.storeLocks(ctx, pb, batch); err != nil {
+				return err
+			}
+		}
+	}
+	if m.handovers == nil {
+		return nil
+	}
+	known, _ := m.conc.syncedIn(at.region, at.term)
+	state := m.rangeLocks.export(at, known)
+	if state == nil {
+		return errors.New("the leadership has ended")
+	}
+	return m.handovers.HandOver(ctx, region, state.encode())
+}
+
+func (m *Manager) unseal(ctx context.Context, region storage.Region, at leadership) {
+	for m.handovers != nil && m.rangeLocks.lasts(at) && m.handovers.WithdrawHandover(ctx, region) != nil {
+		if m.pause(ctx) != nil {
+			return
+		}
+	}
+	m.memory.unseal(at.region, at.term, at.version)
+	m.rangeLocks.unseal(at)
+}
+
+// Succeed begins a leadership with the range locks that it has been handed. It is called before anything is read or written in
+// that leadership, and does not wait.
+func (m *Manager) Succeed(s storage.Succession) {
+	r, states := s.Region, make([]*handoverState, len(s.States))
+	for i, encoded := range s.States {
+		var err error
+		if states[i], err = decodeHandoverState(encoded, memcmp.Ceil(r.GetStartKey()), memcmp.Ceil(r.GetEndKey())); err != nil {
+			m.opts.Logger.Error("range locks are lost in a handover", "region", r.GetId(), "err", err)
+			states = nil
+			break
+		}
+	}
+	at := leadership{r.GetId(), s.Term, r.GetRegionEpoch().GetVersion(), r.GetStartKey(), r.GetEndKey()}
+	m.rangeLocks.succeed(at, states, s.Unbroken, m.conc.MaxTS())
+}
+
+// Split takes the locks on keys that a handover has failed to store to the regions of a split, which are in key order. term is that
+// in which the split was proposed. The locks are valid in a new region only in firstTerm, because no other store can have led it
+// before. It is called before anything is read or written under the new descriptors, and does not wait.
+func (m *Manager) Split(region, term uint64, regions []*metapb.Region, firstTerm uint64) {
+	m.memory.split(region, term, regions, firstTerm)
+}
+
+// Merge is called when a region that is led here is about to get the keys of another one; see Concurrency.Extend.
+func (m *Manager) Merge(target uint64) { m.conc.Extend(target) }
 
 func (m *memoryLocks) split(id, term uint64, regions []*metapb.Region, firstTerm uint64) {
 	m.mu.Lock()
@@ -69,23 +172,6 @@ func regionOfKey(regions []*metapb.Region, key []byte) *metapb.Region {
 		return nil
 	}
 	return regions[i]
-}
-
-// HandOver stores the locks of a region whose leadership in term is about to be given away, or that is about to be split, and has further ones stored from
-// now on. After an error some may be in memory still, and are lost if the leadership ends.
-func (m *Manager) HandOver(ctx context.Context, region *metapb.Region, term uint64) error {
-	id := region.GetId()
-	m.memory.seal(id, term, region.GetRegionEpoch().GetVersion())
-	list, at := m.memory.between(id, nil, nil)
-	if at != term {
-		return nil
-	}
-	for batch := range slices.Chunk(list, resolveBatch) {
-		if err := m.storeLocks(ctx, &kvrpcpb.Context{RegionId: id, Term: term}, batch); err != nil {
-			return fmt.Errorf("hand over the pessimistic locks of region %d: %w", id, err)
-		}
-	}
-	return nil
 }
 
 // spillLocks stores locks of a transaction that has more in memory than it may keep. What fails is tried again with its next lock. If that goes
@@ -126,17 +212,13 @@ func (m *Manager) storeLocks(ctx context.Context, pb *kvrpcpb.Context, list []me
 // Lose has the requests that wait for locks of a region try again, but for those of keys in left, which may be nil: they
 // are to be told where the keys are now. It is called once reads of these keys are refused here, and does not wait.
 func (m *Manager) Lose(regionID uint64, left *metapb.Region) {
-	m.waits.lose(regionID, left)
+	if m.waits.lose(regionID, left); left == nil {
+		m.rangeLocks.lose(regionID)
+	}
 	m.rangeLocks.wakeFor(func(w *rangeWaiter) bool { return w.region == regionID })
 }
 
-// Resume keeps locks in memory again: the leadership in term lasts after all, or the split is done.
-func (m *Manager) Resume(regionID, term uint64) {
-	m.memory.unseal(regionID, term)
-	m.rangeLocks.reopen(regionID, term)
-}
-
-// seal lets no further locks in. A leadership later than the one known ends that.
+// seal lets no further locks in. That ends with the term or the version.
 func (m *memoryLocks) seal(region, term, version uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -148,13 +230,15 @@ func (m *memoryLocks) seal(region, term, version uint64) {
 	if r == nil {
 		r = m.enter(region, term, version)
 	}
-	r.sealed = r.sealed || r.term == term
+	if r.term == term {
+		r.sealedBelow = max(r.sealedBelow, version+1)
+	}
 }
 
-func (m *memoryLocks) unseal(region, term uint64) {
+func (m *memoryLocks) unseal(region, term, version uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if r := m.regions[region]; r != nil && r.term == term {
-		r.sealed = false
+	if r := m.regions[region]; r != nil && r.term == term && r.sealedBelow == version+1 {
+		r.sealedBelow = 0
 	}
 }

@@ -29,10 +29,52 @@ func (s *ledStore) halve(w waitTest, at string, term uint64) (right *ledStore, o
 	child := &metapb.Region{Id: childID, RegionEpoch: epoch, Peers: s.region.Peers, StartKey: bound, EndKey: s.region.EndKey}
 	w.m.Split(s.region.Id, s.term, []*metapb.Region{left, child}, firstTerm)
 	s.region = left
+	states := s.takeHanded()
+	w.m.Succeed(storage.Succession{Region: left, Term: s.term, States: states})
+	w.m.Succeed(storage.Succession{Region: child, Term: term, States: states})
 	right = &ledStore{Store: s.Store, term: term, region: child}
 	m := *w.m
 	m.store = right
 	return right, waitTest{w.T, &m}
+}
+
+func (s *ledStore) HandOver(_ context.Context, _ storage.Region, state []byte) error {
+	s.handed = state
+	return nil
+}
+
+func (s *ledStore) WithdrawHandover(context.Context, storage.Region) (err error) {
+	if len(s.withdrawals) > 0 {
+		err, s.withdrawals = s.withdrawals[0], s.withdrawals[1:]
+	}
+	if err == nil {
+		s.handed = nil
+	}
+	return err
+}
+
+func (s *ledStore) takeHanded() (states [][]byte) {
+	if s.handed != nil {
+		states, s.handed = [][]byte{s.handed}, nil
+	}
+	return states
+}
+
+func (s *ledStore) handOver(w waitTest) Resume {
+	w.m.conc.SetSynced(s.region.Id, s.term, 1)
+	resume, err := w.m.HandOver(w.Context(), s.region.Id, s.term)
+	require.NoError(w, err)
+	return resume
+}
+
+// elect begins the next term at ts on another store, which gets what has been handed over.
+func (s *ledStore) elect(w waitTest, ts uint64, unbroken time.Duration) waitTest {
+	w.m.Lose(s.region.Id, nil)
+	s.term++
+	w.m = newManagerOn(s)
+	w.m.Succeed(storage.Succession{Region: s.region, Term: s.term, States: s.takeHanded(), Unbroken: unbroken})
+	w.m.conc.SetSynced(s.region.Id, s.term, ts)
+	return w
 }
 
 func stored(t *testing.T, s *ledStore, key string) bool {
@@ -124,17 +166,17 @@ func TestHandOver(t *testing.T) {
 	s, w := newLedStore(t)
 	require.Nil(t, w.lock(10, -1, "a", "b"))
 	require.False(t, stored(t, s, "a"))
-	require.NoError(t, w.m.HandOver(context.Background(), s.region, s.term))
+	resume := s.handOver(w)
 	require.Nil(t, w.lock(10, -1, "c"))
 	require.Zero(t, w.m.memory.bytes.Load())
 	for _, k := range []string{"a", "b", "c"} {
 		require.True(t, stored(t, s, k), k)
 	}
-	w.m.Resume(storagetest.RegionID, s.term)
+	resume(t.Context())
 	require.Nil(t, w.lock(10, -1, "d"))
 	require.False(t, stored(t, s, "d"))
 
-	require.NoError(t, w.m.HandOver(context.Background(), s.region, s.term))
+	s.handOver(w)
 	s.term++ // another leader, which finds them
 	for _, k := range []string{"a", "b", "c", "d"} {
 		require.NotNil(t, w.lock(20, -1, k).GetLocked(), k)
@@ -163,10 +205,12 @@ func TestHandOverFails(t *testing.T) {
 	require.Nil(t, w.lock(10, -1, "a"))
 	refusal := error(&storage.RegionError{})
 	s.BeforeWrite = func([]storage.Modify) error { return refusal }
-	require.ErrorIs(t, w.m.HandOver(context.Background(), s.region, s.term), refusal)
+	w.m.conc.SetSynced(s.region.Id, s.term, 1)
+	_, err := w.m.HandOver(t.Context(), s.region.Id, s.term)
+	require.ErrorIs(t, err, refusal)
+	require.Nil(t, s.handed, "the successor must not think that it has all locks")
 	s.BeforeWrite = nil
 	require.NotNil(t, w.lock(20, -1, "a").GetLocked())
-	require.NoError(t, w.m.HandOver(context.Background(), s.region, s.term-1), "another leadership's")
 	require.False(t, stored(t, s, "a"))
 }
 

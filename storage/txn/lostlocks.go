@@ -1,17 +1,14 @@
 package txn
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"maps"
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
-	"github.com/pingcap/kvproto/pkg/metapb"
 
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
@@ -21,127 +18,59 @@ import (
 // That is not so if the transaction has relied on it, as by a read without locks. Its commit then carries storage.Uninterrupted,
 // and fails if another transaction may have had a conflicting lock in the meantime:
 //
-//	the transaction began      a lock that it does not hold
-//	-------------------------  -----------------------------------------------------------------------------------------
-//	in this leadership         is not lost, unless the table has noted that
-//	in the one before          was lost when this one began, so the grant history has all that has been locked since
-//	the same, storage.Lapsed   may have been lost at any time
-//	earlier, or before a merge may have been lost at any time
+//	the transaction began              a lock that it does not hold
+//	---------------------------------  --------------------------------------------------------------------------
+//	since the region's last crash      is not lost, unless the table has noted that, or the client (storage.Lapsed)
+//	between that and the crash before  was lost in the last one, so the grant history has all that has been locked since
+//	earlier                            may have been lost at any time
+//
+// Any end of a leadership without a handover counts as a crash.
 
-// grantHistory is an upper bound of what one leadership of a region has granted without leaving a changed version: the ranges of
-// searches, and the keys that a transaction commits without changing them, or releases without a commit.
-type grantHistory struct {
-	term   uint64
-	began  time.Time
-	grants []pastGrant
-	// parent is set if the leadership continues that of a region which this store has split.
-	parent *synced
-}
-
-type pastGrant struct {
-	start, end []byte // an empty end is no bound
-	mode       storage.RangeMode
-	txn        uint64 // 0: several
-}
-
-const (
-	// pastGrantsMax is the length at which a history is widened to whole indexes, or else to its region.
-	pastGrantsMax = 128
-	// historyLife is how long details are kept. Clients keep the locks of a pessimistic transaction alive for no longer.
-	historyLife = time.Hour
-)
-
-var grantOfEverything = pastGrant{mode: storage.RangeExclusive}
-
-func (g pastGrant) contains(other pastGrant) bool {
-	return bytes.Compare(g.start, other.start) <= 0 && (len(g.end) == 0 || len(other.end) > 0 && bytes.Compare(other.end, g.end) <= 0)
-}
-
-// absorb extends a grant that contains the keys of g, and reports whether there is one.
-func (h *grantHistory) absorb(g pastGrant) bool {
-	i := slices.IndexFunc(h.grants, func(old pastGrant) bool { return old.contains(g) })
-	if i < 0 {
-		return false
-	}
-	old := &h.grants[i]
-	if old.mode |= g.mode; old.txn != g.txn {
-		old.txn = 0
-	}
-	return true
-}
-
-func (h *grantHistory) add(g pastGrant) {
-	if h.absorb(g) {
-		return
-	}
-	g.start, g.end = bytes.Clone(g.start), bytes.Clone(g.end)
-	if h.grants = append(h.grants, g); len(h.grants) <= pastGrantsMax {
-		return
-	}
-	exact := h.grants
-	h.grants = nil
-	for _, g := range exact {
-		if g.start, g.end = storage.EscalateRange(g.start, g.end); !h.absorb(g) {
-			h.grants = append(h.grants, g)
-		}
-	}
-	if len(h.grants) > pastGrantsMax*3/4 {
-		h.grants = []pastGrant{grantOfEverything}
-	}
-}
-
-// conflicts reports whether another transaction may have had a lock that conflicts with r.
-func (h *grantHistory) conflicts(txn uint64, r storage.ReadRange) bool {
-	return slices.ContainsFunc(h.grants, func(g pastGrant) bool {
-		return g.txn != txn && g.mode&r.Mode.Conflicts() != 0 &&
-			bytes.Compare(g.start, r.End) < 0 && (len(g.end) == 0 || bytes.Compare(r.Start, g.end) < 0)
-	})
-}
-
-// noteGranted adds ranges to the history of a leadership.
-func (t *rangeTable) noteGranted(at leadership, txn uint64, ranges []storage.ReadRange) {
+// noteGranted adds ranges to the history of a leadership. It fails if that has been handed over.
+func (t *rangeTable) noteGranted(at leadership, txn uint64, ranges []storage.ReadRange) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	h := t.histories[at.region]
-	if h == nil || h.term < at.term {
-		h = &grantHistory{term: at.term, began: t.now()}
-		t.histories[at.region] = h
+	known := t.tenureOf(at)
+	if known == nil || known.ended || known.sealed && known.history.grants != nil {
+		return staleCommand(at.region)
 	}
 	for _, r := range ranges {
-		h.add(pastGrant{r.Start, r.End, r.Mode, txn})
+		known.history.add(r.Start, r.End, pastGrant{r.Mode, txn})
 	}
+	if t.historyBytes > t.bytesMax/2 {
+		t.widenLargestHistory()
+	}
+	return nil
 }
 
-// splitHistory has the first leaderships of new regions continue one of their parent, of which known is true.
-func (t *rangeTable) splitHistory(id uint64, known synced, regions []*metapb.Region, firstTerm uint64) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	parent := t.histories[id]
-	if parent == nil || parent.term != known.term {
-		parent = &grantHistory{began: t.now()}
-	}
-	for _, r := range regions {
-		if child := r.GetId(); child != id {
-			t.histories[child] = &grantHistory{firstTerm, parent.began, slices.Clone(parent.grants), cmp.Or(parent.parent, &known)}
+// widenLargestHistory makes room for exact histories. The caller holds t.mu.
+func (t *rangeTable) widenLargestHistory() {
+	var largest *grantHistory
+	var region uint64
+	for id, known := range t.tenures {
+		if h := &known.history; largest == nil || h.bytes > largest.bytes || h.bytes == largest.bytes && id < region {
+			largest, region = h, id
 		}
 	}
+	if largest.widened {
+		largest.discard()
+	}
+	largest.widen()
 }
 
 // retainHistories drops what no transaction can ask for any more. The caller holds t.mu.
 func (t *rangeTable) retainHistories(here func(regionID uint64) (term uint64, ok bool)) {
-	oldest := t.now().Add(-historyLife)
-	for id, h := range t.histories {
-		if term, ok := here(id); !ok || term > h.term {
-			delete(t.histories, id)
-		} else if h.began.Before(oldest) {
-			h.grants = []pastGrant{grantOfEverything}
+	now := t.now()
+	for id, known := range t.tenures {
+		if term, ok := here(id); !ok {
+			known.history.discard()
+			delete(t.tenures, id)
+		} else if term > known.term {
+			t.endTenure(id)
 		}
+		known.history.age(now)
 	}
-	for txn, at := range t.incomplete {
-		if at.Before(oldest) {
-			delete(t.incomplete, txn)
-		}
-	}
+	maps.DeleteFunc(t.incomplete, func(_ uint64, at time.Time) bool { return now.Sub(at) > historyLife })
 }
 
 // holds reports whether a transaction has a range lock that implies r.
@@ -152,19 +81,20 @@ func (t *rangeTable) holds(at leadership, txn uint64, r storage.ReadRange) bool 
 	return region.holder(txn).has(r)
 }
 
-// interrupted reports whether another transaction may have had a conflicting lock since txn lost its lock on r.
-func (t *rangeTable) interrupted(at leadership, known synced, txn uint64, lapsed bool, r storage.ReadRange) bool {
+// checkLost returns an error if another transaction may have had a conflicting lock since txn lost its lock on r.
+func (t *rangeTable) checkLost(at leadership, known synced, txn uint64, lapsed bool, r storage.ReadRange) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	_, stale := t.of(at)
-	h := t.histories[at.region]
-	if h != nil && h.term == at.term && h.parent != nil {
-		known = *h.parent
+	t.of(at) // notes what has expired
+	current := t.tenureOf(at)
+	if current == nil || current.ended {
+		return staleCommand(at.region)
 	}
-	if _, noted := t.incomplete[txn]; noted || stale || txn <= known.previousBegan {
-		return true
+	current.history.resolve(known)
+	if _, noted := t.incomplete[txn]; noted || lapsed && txn <= known.began || current.history.interrupted(txn, r) {
+		return lockInterrupted(txn, r.Start)
 	}
-	return txn <= known.began && (lapsed || h != nil && h.conflicts(txn, r))
+	return nil
 }
 
 // checkUninterrupted returns an error unless the transaction can rely on its locks on ranges.
@@ -185,10 +115,7 @@ func (m *Manager) checkLost(at leadership, txn uint64, lapsed bool, r storage.Re
 	if !ok {
 		return maxTSNotSynced()
 	}
-	if m.rangeLocks.interrupted(at, known, txn, lapsed, r) {
-		return lockInterrupted(txn, r.Start)
-	}
-	return nil
+	return m.rangeLocks.checkLost(at, known, txn, lapsed, r)
 }
 
 func lockInterrupted(txn uint64, key []byte) error {
@@ -216,21 +143,20 @@ func keyLock(key []byte, shared bool) []storage.ReadRange {
 // checkHistory applies storage.Uninterrupted to a key that has no conflict, and adds an unchanged key to the history.
 func (p *prewrite) checkHistory(c *command, k *prewriteKey) error {
 	if k.Op == kvrpcpb.Op_Lock || k.shares() {
-		c.m.rangeLocks.noteGranted(c.leads, p.req.StartVersion, keyLock(k.Key, k.shares()))
+		if err := c.m.rangeLocks.noteGranted(c.leads, p.req.StartVersion, keyLock(k.Key, k.shares())); err != nil {
+			return err
+		}
 	}
 	if !p.uninterrupted || k.neverLocked || k.own != nil || !k.pending() {
 		return nil
 	}
-	lost := intentsOn([][]byte{k.Key})
-	if k.shares() {
-		lost = keyLock(k.Key, true)
-	}
+	lost := lostKeyLock(k.Key, k.shares())
 	// A range lock does not stand in for a lost lock on a key, because it may have been taken after the loss.
 	hadKeyLock := k.shares() || k.action == kvrpcpb.PrewriteRequest_DO_PESSIMISTIC_CHECK
-	if !hadKeyLock && c.m.rangeLocks.holds(c.leads, p.req.StartVersion, lost[0]) {
+	if !hadKeyLock && c.m.rangeLocks.holds(c.leads, p.req.StartVersion, lost) {
 		return nil
 	}
-	err := c.m.checkLost(c.leads, p.req.StartVersion, p.lapsed, lost[0])
+	err := c.m.checkLost(c.leads, p.req.StartVersion, p.lapsed, lost)
 	if errors.As(err, new(*mvcc.AbortError)) {
 		return p.unlessCommitted(c, k, err)
 	}
@@ -238,18 +164,20 @@ func (p *prewrite) checkHistory(c *command, k *prewriteKey) error {
 }
 
 // confirmKeys serves storage.OpConfirmKeys, which takes the place of the prewrite in a transaction without writes.
-func (m *Manager) confirmKeys(ctx context.Context, req *kvrpcpb.PessimisticLockRequest) (*kvrpcpb.PessimisticLockResponse, error) {
-	userKeys := make([][]byte, len(req.Mutations))
-	for i, mu := range req.Mutations {
-		userKeys[i] = mu.Key
+func (m *Manager) confirmKeys(
+	ctx context.Context, req *kvrpcpb.PessimisticLockRequest, points []storage.ReadRange,
+) (*kvrpcpb.PessimisticLockResponse, error) {
+	userKeys := make([][]byte, len(points))
+	for i, point := range points {
+		userKeys[i] = point.Start
 	}
 	failed, err := keyError(m.writeKeys(ctx, req.Context, userKeys, func(c *command, keys []txnKey) error {
 		for _, key := range keys {
-			switch lock, err := c.lockOf(key.encoded, req.StartVersion); {
-			case err != nil:
-				return err
-			case lock == nil || lock.StartTS != req.StartVersion:
+			err := c.confirmKey(key, req.StartVersion, rangeOf(points, key.user).Mode == storage.RangeShared)
+			if errors.As(err, new(*mvcc.AbortError)) {
 				return &mvcc.TxnNotFoundError{StartTS: req.StartVersion}
+			} else if err != nil {
+				return err
 			}
 		}
 		return nil
@@ -264,25 +192,60 @@ func (m *Manager) confirmKeys(ctx context.Context, req *kvrpcpb.PessimisticLockR
 	return resp, nil
 }
 
-// noteReleased adds a lock on a key, which ends without a commit, to the history.
-func (c *command) noteReleased(encoded []byte, l *mvcc.Lock) error {
-	key, err := mvcc.DecodeKey(nil, encoded)
-	if err == nil {
-		c.m.rangeLocks.noteGranted(c.leads, l.StartTS, keyLock(key, l.Shared))
+// confirmKey returns an error unless a transaction has its lock on a key, or has lost it in a crash without harm.
+func (c *command) confirmKey(key txnKey, txn uint64, shared bool) error {
+	lock, err := c.lockOf(key.encoded, txn)
+	switch {
+	case err != nil || lock != nil && lock.StartTS == txn:
+		return err
+	case lock != nil && (!shared || lock.Type != mvcc.LockShared):
+		return lockInterrupted(txn, key.user)
+	}
+	if err := c.checkLostKey(key.user, txn, shared); err != nil {
+		return err
+	}
+	v, ok, err := c.reader.Newest(key.encoded, mvcc.TSMax)
+	for ; ok && v.CommitTS >= txn; v, ok, err = c.reader.Older(key.encoded) {
+		if v.Type == mvcc.WritePut || v.Type == mvcc.WriteDelete {
+			return lockInterrupted(txn, key.user)
+		}
 	}
 	return err
 }
 
-// Merge is called when a region that is led here is about to get the keys of another one; see Concurrency.Extend. Both lose their
-// range locks.
-func (m *Manager) Merge(target uint64) {
-	t := m.rangeLocks
-	t.mu.Lock()
-	newest := t.newest
-	if h := t.histories[target]; h != nil {
-		h.parent = nil
+// checkLostKey accepts the absence of a transaction's lock on a key if a crash may be the cause, and no conflicting lock has ended
+// since. Without a crash, another transaction has found the lock expired. The caller looks for present locks and for changes.
+func (c *command) checkLostKey(key []byte, txn uint64, shared bool) error {
+	if err := c.m.checkLost(c.leads, txn, false, lostKeyLock(key, shared)); err != nil {
+		return err
 	}
-	t.mu.Unlock()
-	m.conc.Extend(target)
-	m.conc.forgetLeaderships(target, newest)
+	if !c.m.rangeLocks.precedesCrash(c.leads, txn) {
+		return lockInterrupted(txn, key)
+	}
+	return nil
+}
+
+// lostKeyLock returns the range lock that the history must have no conflict with, if a lock on a key is lost.
+func lostKeyLock(key []byte, shared bool) storage.ReadRange {
+	if shared {
+		return keyLock(key, true)[0]
+	}
+	return intentsOn([][]byte{key})[0]
+}
+
+// precedesCrash reports whether a transaction may have had locks when the region last crashed. checkLost must have succeeded.
+func (t *rangeTable) precedesCrash(at leadership, txn uint64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	known := t.current(at)
+	return known != nil && txn <= known.history.intact
+}
+
+// noteReleased adds a lock on a key, which ends without a commit, to the history.
+func (c *command) noteReleased(encoded []byte, l *mvcc.Lock) error {
+	key, err := mvcc.DecodeKey(nil, encoded)
+	if err != nil {
+		return err
+	}
+	return c.m.rangeLocks.noteGranted(c.leads, l.StartTS, keyLock(key, l.Shared))
 }

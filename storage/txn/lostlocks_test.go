@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,8 +61,7 @@ func (w waitTest) interrupted(errs []*kvrpcpb.KeyError) bool {
 func TestUninterrupted(t *testing.T) {
 	second := func(n int64) uint64 { return tso.Compose(1000*n, 0) }
 	s, w := newLedStore(t)
-	s.term++
-	w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, second(100), 10*time.Second)
+	w = s.elect(w, second(100), 10*time.Second)
 	ancient, old, young := second(80), second(95), second(101)
 
 	require.Nil(t, w.onRange(storage.OpLockRanges, ancient, -1, storage.RangeIntent, "h", "i"))
@@ -87,19 +87,20 @@ func TestUninterrupted(t *testing.T) {
 	require.True(t, w.interruptedRange(old, "o", "q"), "a row was locked, although it has not changed")
 
 	require.Nil(t, w.onRange(storage.OpLockRanges, second(200), -1, storage.RangeIntent, "x", "y"))
-	w.m.Merge(storagetest.RegionID)
+	s.split("z") // without a handover
+	w.m.Succeed(storage.Succession{Region: s.region, Term: s.term, Unbroken: time.Hour})
 	require.True(t, w.interruptedKey(second(200), "w"))
 	require.False(t, w.interruptedKey(second(201), "w"))
 }
 
 func TestNewRegionContinuesHistory(t *testing.T) {
 	s, w := newLedStore(t)
-	s.term++
-	w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, tso.Compose(100, 0), 10*time.Millisecond)
+	w = s.elect(w, tso.Compose(100, 0), 10*time.Millisecond)
 	old := tso.Compose(95, 0)
 	require.Nil(t, w.checkRange(old+1, "p", "q"))
+	s.handOver(w)
 	_, right := s.halve(w, "m", firstTerm)
-	w.m.conc.SetSyncedAfter(childID, firstTerm, tso.Compose(101, 0), time.Millisecond)
+	w.m.conc.SetSynced(childID, firstTerm, tso.Compose(101, 0))
 	require.True(t, right.interruptedKey(old, "p"))
 	require.False(t, right.interruptedKey(old, "x"))
 }
@@ -116,8 +117,7 @@ func TestExpiredLockIsInterrupted(t *testing.T) {
 // TestLapsedLockIsInterrupted checks that an empty history proves nothing for a lock that the previous leader may have dropped.
 func TestLapsedLockIsInterrupted(t *testing.T) {
 	s, w := newLedStore(t)
-	s.term++
-	w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, tso.Compose(100, 0), 10*time.Millisecond)
+	w = s.elect(w, tso.Compose(100, 0), 10*time.Millisecond)
 	old, young := tso.Compose(95, 0), tso.Compose(105, 0)
 	require.False(t, w.refusesRange(old, "a", "c", false))
 	require.True(t, w.refusesRange(old, "a", "c", true))
@@ -139,25 +139,88 @@ func TestFullTableReportsUnkeptLocks(t *testing.T) {
 	}
 }
 
-// TestGrantHistoryIsAnUpperBound checks that a history stays short, forgets no grant, and keeps the indexes of a few tables apart.
+// TestGrantHistoryIsAnUpperBound checks that a history is exact within its memory. Beyond that it forgets no grant, and keeps the
+// indexes of a few tables apart.
 func TestGrantHistoryIsAnUpperBound(t *testing.T) {
-	for _, tables := range []int64{1, 40, 900} {
-		random, h := rand.New(rand.NewPCG(1, 2)), new(grantHistory)
+	for _, c := range []struct {
+		tables, memory int64
+		exact, apart   bool
+	}{{1, 1 << 20, true, true}, {1, 1 << 16, false, true}, {40, 1 << 16, false, true}, {900, 1 << 16, false, false}} {
+		random, table := rand.New(rand.NewPCG(1, 2)), newRangeTable(c.memory, time.Now)
+		at := leadership{region: 1, term: 1, version: 1}
+		interrupted := func(txn uint64, r storage.ReadRange) bool {
+			return table.checkLost(at, synced{began: tso.Compose(9, 0)}, txn, false, r) != nil
+		}
+		table.succeed(at, nil, time.Hour, 0)
 		var all []storage.ReadRange
 		point := func(table int64) storage.ReadRange {
-			return intentsOn([][]byte{fmt.Append(tablekey.RecordPrefix(table), random.Int())})[0]
+			return keyLock(fmt.Append(tablekey.RecordPrefix(table), random.Int()), false)[0]
 		}
 		for i := range uint64(500) {
-			r := point(1 + random.Int64N(tables))
-			h.add(pastGrant{r.Start, r.End, storage.RangeShared, 1 + i%3})
-			require.LessOrEqual(t, len(h.grants), pastGrantsMax)
-			all = append(all, r)
+			all = append(all, point(1+random.Int64N(c.tables)))
+			require.NoError(t, table.noteGranted(at, 1+i%3, all[i:]))
+			require.LessOrEqual(t, table.historyBytes, c.memory/2+widenedBytesMax)
 			for j, granted := range all {
-				require.True(t, h.conflicts(1+uint64(j+1)%3, granted))
+				require.True(t, interrupted(1+uint64(j+1)%3, granted))
 			}
 		}
-		require.Equal(t, tables > pastGrantsMax, h.conflicts(9, point(1000)))
+		require.Equal(t, c.exact, !interrupted(9, point(1)), c)
+		require.Equal(t, c.apart, !interrupted(9, point(1000)), c)
+		table.lose(at.region)
+		require.Zero(t, table.historyBytes)
 	}
+}
+
+// A history stays exact for as long as a transaction from before the crash renews its locks.
+func TestGrantHistoryAges(t *testing.T) {
+	now, at, old := time.Unix(0, 0), leadership{region: 1, term: 1, version: 1}, uint64(5)
+	table := newRangeTable(1<<20, func() time.Time { return now })
+	row := func(table int64, id string) storage.ReadRange {
+		return keyLock(append(tablekey.RecordPrefix(table), id...), false)[0]
+	}
+	passesAfter := func(d time.Duration, r storage.ReadRange) bool {
+		now = now.Add(d)
+		table.retain(func(uint64) (uint64, bool) { return at.term, true })
+		return table.checkLost(at, synced{began: tso.Compose(9, 0)}, old, false, r) == nil
+	}
+	table.succeed(at, nil, time.Hour, 0)
+	require.NoError(t, table.noteGranted(at, 6, []storage.ReadRange{row(1, "a")}))
+	require.True(t, passesAfter(exactLife, row(1, "b")))
+	table.renew(old, time.Minute, []leadership{at})
+	require.True(t, passesAfter(exactLife, row(1, "b")))
+	table.renew(tso.Compose(10, 0), time.Minute, []leadership{at})
+	require.False(t, passesAfter(time.Second, row(1, "b")))
+	require.True(t, passesAfter(0, row(2, "b")))
+	require.False(t, passesAfter(historyLife, row(2, "b")))
+}
+
+// A transaction survives the loss of a lock on a key in a crash, unless another one has changed the key or had a conflicting lock.
+func TestConfirmKeysAfterCrash(t *testing.T) {
+	s, w := newLedStore(t)
+	old, rival := tso.Compose(95, 0), tso.Compose(105, 0)
+	require.Nil(t, w.lock(old, -1, "kept", "changed", "locked", "held"))
+	w = s.elect(w, tso.Compose(100, 0), time.Minute)
+	w.write(rival, rival+1, "changed")
+	require.Nil(t, w.lock(rival+2, -1, "locked", "held"))
+	w.unlockNow(rival+2, "locked")
+	require.Nil(t, w.lockShared(rival+3, -1, "shared", "was shared"))
+	w.unlockNow(rival+3, "was shared")
+	confirms := func(txn uint64, mode storage.RangeMode, key string) bool {
+		return w.onRange(storage.OpConfirmKeys, txn, -1, mode, key, key+"\x00") == nil
+	}
+	upgrades := func(key string) bool {
+		req := w.request(old, -1, key)
+		storage.SetUninterruptedUpgrade(req.Mutations[0])
+		resp, err := w.m.PessimisticLock(t.Context(), req)
+		require.NoError(t, err)
+		return len(resp.Errors) == 0
+	}
+	for _, key := range []string{"kept", "changed", "locked", "held", "shared", "was shared"} {
+		require.Equal(t, key == "kept", confirms(old, storage.RangeIntent, key), key)
+		require.Equal(t, key == "kept" || strings.HasSuffix(key, "shared"), confirms(old, storage.RangeShared, key), key)
+		require.Equal(t, key == "kept" || key == "was shared", upgrades(key), key)
+	}
+	require.False(t, confirms(rival+2, storage.RangeIntent, "other"), "only a resolver removes the lock of a later transaction")
 }
 
 // However a rival's lock on a key ends, the owner of a lost lock on that key fails if their modes conflict.
@@ -204,8 +267,7 @@ func TestEveryEndOfKeyLockInterrupts(t *testing.T) {
 		for _, theirs := range ops {
 			for _, ours := range ops {
 				s, w := newLedStore(t)
-				s.term++
-				w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, second(100), 10*time.Second)
+				w = s.elect(w, second(100), 10*time.Second)
 				if theirs == kvrpcpb.Op_SharedLock {
 					require.Nil(t, w.lockShared(rival, -1, "b"))
 				} else {
@@ -229,8 +291,7 @@ func TestEveryEndOfKeyLockInterrupts(t *testing.T) {
 // A rival has passed a lost lock on a key. No later lock of its owner hides that.
 func TestLaterLocksDoNotHideLostKeyLock(t *testing.T) {
 	s, w := newLedStore(t)
-	s.term++
-	w.m.conc.SetSyncedAfter(storagetest.RegionID, s.term, tso.Compose(100, 0), 10*time.Millisecond)
+	w = s.elect(w, tso.Compose(100, 0), 10*time.Millisecond)
 	old, rival := tso.Compose(95, 0), tso.Compose(105, 0)
 	require.Nil(t, w.lock(rival, -1, "b"))
 	w.unlockNow(rival, "b")

@@ -61,6 +61,7 @@ type Manager struct {
 	store     storage.Store
 	regions   storage.WholeStore     // store, if it is one; else nil
 	deferring storage.DeferringStore // likewise
+	handovers storage.HandoverStore  // likewise
 	conc      *Concurrency
 	latches   *latches
 	ranges    rangeLatches
@@ -84,6 +85,7 @@ func NewManager(store storage.Store, c *Concurrency, o ManagerOptions) *Manager 
 		store: store, regions: regions, conc: c, latches: newLatches(o.Now), memory: newMemoryLocks(o.LockMemory), recent: newRecentWrites(recentBits),
 		waits: newLockWaits(), opts: o, metrics: newMetrics(), known: c.Known, rangeLocks: newRangeTable(o.RangeLockMemory, o.Now),
 	}
+	m.handovers, _ = store.(storage.HandoverStore)
 	m.latches.resume, m.ranges.resume = o.Resume, o.Resume
 	if m.deferring, _ = store.(storage.DeferringStore); m.deferring != nil {
 		m.latches.onWait, m.ranges.onWait = m.deferring.FlushDeferred, m.deferring.FlushDeferred
@@ -157,6 +159,7 @@ type command struct {
 	changes []memoryChange // of pessimistic locks in memory, to be made once mods are applied
 	keeping int64          // bytes of the further ones among them
 
+	commits  uint64                // the transaction that the write commits in one phase, until the write is submitted; else 0
 	ends     *prewrite             // commits a pessimistic transaction by the write; nil: the write does not
 	released []releasedLock        // that others have got already, see releaseEarly
 	shared   map[string]*mvcc.Lock // that the command has met, by encoded key, as it has changed them; nil: the last holder is gone
@@ -206,6 +209,7 @@ func (m *Manager) run(ctx context.Context, c *command, keys [][]byte, build func
 		if !m.memory.apply(c.leads, c.changes) {
 			err = staleCommand(c.at.ID)
 		}
+		c.endCommit(err == nil)
 		c.end()
 		return err
 	}
@@ -276,7 +280,7 @@ func (c *command) endReads() error { return join(c.reader.Close(), c.snap.Close(
 func (c *command) apply(ctx context.Context) error {
 	c.setOrder()
 	outcome, err := c.m.store.Submit(c.at, c.mods, c.opts)
-	if err != nil {
+	if c.endCommit(err == nil); err != nil {
 		return c.applied(err)
 	}
 	if c.ends != nil {
@@ -332,7 +336,16 @@ func (c *command) forgotten() []memoryChange {
 	return changes
 }
 
+// endCommit releases the range locks of a transaction that the command commits in one phase, or keeps them if the write is refused.
+func (c *command) endCommit(submitted bool) {
+	if c.commits != 0 {
+		c.m.rangeLocks.endCommit(c.commits, submitted)
+		c.commits = 0
+	}
+}
+
 func (c *command) end() {
+	c.endCommit(false)
 	if c.guard != nil {
 		c.m.conc.withdraw(c.guard)
 	}

@@ -15,10 +15,9 @@ import (
 // memoryLocks are the pessimistic locks that are kept here alone, not replicated: what makes taking one as cheap as a
 // read. A lock is in memory or in CFLock, never in both.
 //
-// They belong to one leadership of their region: all commands on their keys pass by here as long as that lasts. A split
-// takes them along to the regions that come of it, and before leadership is given away they are stored: see handover.go. A
-// leader that dies takes them with it. A lost lock is no lost guarantee: it only kept others from writing. Prewrite finds it
-// missing, and goes on if nobody has written since the transaction began, or else aborts.
+// They belong to one leadership of their region: all commands on their keys pass by here as long as that lasts. They are
+// stored before a leader transfer, a split or a merge (handover.go), and lost in a crash. A lost lock only kept others from writing.
+// Prewrite finds it missing, and aborts if the key has been written since the transaction began.
 //
 // Two bounds hold: that of a store is for its memory, that of a region for the time that it takes to store its locks before it
 // changes. No transaction can use them up. One that has many locks may keep as much memory as it leaves free, so that there is always some
@@ -44,7 +43,8 @@ type memoryLocks struct {
 type regionLocks struct {
 	term    uint64 // of the leadership in which they were taken, or to which a split gave them
 	version uint64 // of the region's epoch: it changes with the bounds
-	sealed  bool   // the leadership is about to be given away: no more of them
+	// No more locks are kept while version is below sealedBelow, because the leadership is being handed over.
+	sealedBelow uint64
 
 	mu    sync.Mutex // guards the fields below while memoryLocks.mu is shared
 	bytes int64
@@ -52,6 +52,8 @@ type regionLocks struct {
 	locks map[string]*mvcc.Lock // by encoded key; never changed in place
 	order *btree.BTreeG[string] // the keys of locks; nil until a search of ranges meets many, and again when there are none
 }
+
+func (r *regionLocks) isSealed() bool { return r.version < r.sealedBelow }
 
 // regionLocksMax is the memory that the locks of one region may take, by memoryLockBytes: some 45,000 locks, which are stored in a
 // fraction of a second.
@@ -228,7 +230,7 @@ func (m *memoryLocks) hasRoom(at leadership, startTS uint64, keeping int64) (ok 
 		return false
 	}
 	m.access(at, func(r *regionLocks, stale bool) {
-		if stale || r != nil && r.sealed {
+		if stale || r != nil && r.isSealed() {
 			return
 		}
 		free, held := m.free(r)-keeping, keeping
@@ -347,7 +349,7 @@ func (m *memoryLocks) replace(r *regionLocks, c memoryChange) {
 func (m *memoryLocks) keep(at leadership, c memoryChange) bool {
 	r, stale := m.of(at)
 	switch {
-	case stale || r != nil && r.sealed:
+	case stale || r != nil && r.isSealed():
 		return false
 	case r == nil:
 		r = m.enter(at.region, at.term, at.version)
@@ -449,7 +451,7 @@ func (m *memoryLocks) retain(here func(regionID uint64) (term uint64, ok bool)) 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for id, r := range m.regions {
-		if term, ok := here(id); !ok || term > r.term || len(r.locks) == 0 && !r.sealed {
+		if term, ok := here(id); !ok || term > r.term || len(r.locks) == 0 && !r.isSealed() {
 			m.drop(id, r)
 		}
 	}

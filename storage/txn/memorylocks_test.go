@@ -23,6 +23,9 @@ type ledStore struct {
 	term   uint64
 	region *metapb.Region
 	lost   error // what snapshots end with
+	// handed is the state for the next leadership. withdrawals are the outcomes of the next calls of WithdrawHandover.
+	handed      []byte
+	withdrawals []error
 }
 
 func newLedStore(t *testing.T) (*ledStore, waitTest) {
@@ -34,12 +37,12 @@ func (s *ledStore) Snapshot(ctx context.Context, at storage.Region, o storage.Re
 	if s.lost != nil {
 		return nil, s.lost
 	}
-	snap, err := s.Store.Snapshot(ctx, storage.Region{ID: at.ID}, o)
+	snap, err := s.Store.Snapshot(ctx, storage.Region{ID: storagetest.RegionID}, o)
 	return ledSnapshot{snap, s.term, s.region}, err
 }
 
 func (s *ledStore) Write(ctx context.Context, at storage.Region, mods []storage.Modify, o storage.WriteOptions) error {
-	return s.Store.Write(ctx, storage.Region{ID: at.ID}, mods, o)
+	return s.Store.Write(ctx, storage.Region{ID: storagetest.RegionID}, mods, o)
 }
 
 func (s *ledStore) Submit(at storage.Region, mods []storage.Modify, o storage.WriteOptions) (<-chan error, error) {
@@ -208,7 +211,7 @@ func TestLargeTransactionLeavesMemoryToOthers(t *testing.T) {
 	for i := range locks {
 		require.NotNil(t, w.lock(99, -1, fmt.Sprintf("l%04d", i)).GetLocked())
 	}
-	require.NoError(t, w.m.HandOver(context.Background(), s.region, s.term))
+	s.handOver(w)
 	require.Zero(t, m.bytes.Load())
 	require.Empty(t, m.regions[storagetest.RegionID].held)
 }
@@ -254,7 +257,7 @@ func TestMemoryLocksOfConcurrentCommands(t *testing.T) {
 	running.Go(func() {
 		for range 500 {
 			m.seal(2, 1, 1)
-			m.unseal(2, 1)
+			m.unseal(2, 1, 1)
 			m.retain(func(uint64) (uint64, bool) { return 1, true })
 		}
 	})

@@ -62,6 +62,7 @@ func (w *multiRegionCommit) run(ctx context.Context) error {
 	w.assignJoinedLatches(claim.joined)
 	writes, err := w.build(ctx)
 	if err != nil || len(writes) == 0 {
+		first.endCommit(err == nil)
 		first.end()
 		return err
 	}
@@ -129,7 +130,9 @@ func (w *multiRegionCommit) build(ctx context.Context) (writes []storage.RegionW
 		}
 	}
 	for _, part := range w.parts {
-		p.commitAtOnce(part.c, part.keys, commitTS)
+		if err := p.commitAtOnce(part.c, part.keys, commitTS); err != nil {
+			return nil, err
+		}
 		part.c.setOrder()
 		if len(part.c.mods) > 0 {
 			writes = append(writes, storage.RegionWrite{At: part.c.at, Mods: part.c.mods, WriteOptions: part.c.opts})
@@ -142,7 +145,7 @@ func (w *multiRegionCommit) build(ctx context.Context) (writes []storage.RegionW
 func (w *multiRegionCommit) apply(ctx context.Context, writes []storage.RegionWrite) error {
 	w.p.offerToFollower(w.parts[0].c.guard, &writes[0].WriteOptions)
 	outcome, err := w.m.regions.SubmitWhole(writes)
-	if err != nil {
+	if w.parts[0].c.endCommit(err == nil); err != nil {
 		return w.applied(err)
 	}
 	if w.p.pessimistic() {

@@ -158,11 +158,12 @@ func (m *Manager) tryLock(ctx context.Context, r *lockRequest) error {
 func (r *lockRequest) lockKey(c *command, k *lockKey) (blocked *mvcc.Lock, err error) {
 	*k = lockKey{txnKey: k.txnKey, mustNotExist: k.mustNotExist, shared: k.shared, mustHold: k.mustHold}
 	lock, blocked, err := r.findLock(c, k)
+	if err == nil && k.mustHold && lock == nil && blocked == nil { // checkVersions then looks for a change
+		err = c.checkLostKey(k.user, r.req.StartVersion, true)
+	}
 	switch {
 	case err != nil || blocked != nil:
 		return blocked, err
-	case lock == nil && k.mustHold:
-		return nil, lockInterrupted(r.req.StartVersion, k.user)
 	case lock != nil && lock.Type != mvcc.LockPessimistic:
 		return nil, &mvcc.AbortError{Reason: fmt.Sprintf("pessimistic lock: transaction %d has prewritten key %x", lock.StartTS, k.user)}
 	case lock == nil, lock.Shared && !k.shared: // the latter may have been taken at a newer for_update_ts than this request's

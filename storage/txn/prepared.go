@@ -132,7 +132,11 @@ func (c *command) makeRoom(key []byte, ts uint64, holder *mvcc.Lock) error {
 
 // moveToCommitTS stores a key's version of a committed span at its commit timestamp. It may be there already, or not exist.
 func (c *command) moveToCommitTS(key []byte, span *storage.PreparedSpan) error {
-	v, found, err := c.reader.Newest(key, span.CommitTS)
+	v, found, err := c.reader.Newest(key, span.StartTS)
+	if err != nil || found && v.CommitTS == span.StartTS { // another transaction has committed there, so the key got a lock
+		return err
+	}
+	v, found, err = c.reader.Newest(key, span.CommitTS)
 	if found && v.StartTS == span.StartTS && v.CommitTS == span.CommitTS {
 		c.deleteWrite(key, span.StartTS)
 		c.putWrite(key, span.CommitTS, &v.Write)

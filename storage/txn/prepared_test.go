@@ -160,6 +160,26 @@ func TestPreparedCommitConflictsWithOlderWriters(t *testing.T) {
 	}
 }
 
+// A store may choose a commit timestamp that is another transaction's start. That version has the place of a prepared one, and must
+// survive a late rollback.
+func TestLateRollbackKeepsVersionAtStartOfSpan(t *testing.T) {
+	p := newPreparedTest(t)
+	key := preparedKey(preparedKeys - 1)
+	first, err := p.m.Prewrite(context.Background(), &kvrpcpb.PrewriteRequest{
+		Context: storagetest.Context(), PrimaryLock: key, StartVersion: 9, TryOnePc: true,
+		Mutations: []*kvrpcpb.Mutation{{Key: key, Value: []byte("9")}},
+	})
+	require.NoError(t, err)
+	require.EqualValues(t, 10, first.OnePcCommitTs)
+	p.commit(10, 20)
+	rolledBack, err := p.m.BatchRollback(context.Background(), &kvrpcpb.BatchRollbackRequest{
+		Context: storagetest.Context(), StartVersion: 15, Keys: [][]byte{key},
+	})
+	require.NoError(t, err)
+	require.Nil(t, rolledBack.Error)
+	require.Equal(t, []string{"9", "10"}, []string{p.read(19), p.read(20)})
+}
+
 // A pessimistic transaction may follow one that began later. Its versions must not be stored below those.
 func TestKeysWithNewerVersionsGetLocks(t *testing.T) {
 	p := newPreparedTest(t)

@@ -40,6 +40,9 @@ type prewrite struct {
 	heldAsync   bool   // one of them is for async commit
 	heldPlain   bool   // one of them is not
 
+	intentsHeld *leadership  // see rangeTable.endPrewrite
+	rangesHeld  []leadership // of the locked ranges that the store has validated
+
 	minCommitTS, onePCTS uint64 // of the response
 
 	released [][]byte // user keys whose locks others have got before the write was applied
@@ -134,21 +137,27 @@ func (m *Manager) prewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest, ge
 // answer makes the response, err being how the command ended.
 func (p *prewrite) answer(m *Manager, err error) (*kvrpcpb.PrewriteResponse, error) {
 	if synced, ok := errors.AsType[*syncedOnlyError](err); ok {
-		return p.answerSynced(m, synced), nil
+		return p.answerSynced(m, synced)
 	}
-	failed, err := keyError(err)
-	if err != nil {
+	switch failed, err := keyError(err); {
+	case err != nil:
 		return nil, err
+	case failed != nil:
+		return &kvrpcpb.PrewriteResponse{Errors: []*kvrpcpb.KeyError{failed}}, nil
+	case len(p.locked) > 0:
+		return &kvrpcpb.PrewriteResponse{Errors: p.locked}, nil
 	}
-	resp := &kvrpcpb.PrewriteResponse{Errors: p.locked}
-	if failed != nil {
-		resp.Errors = []*kvrpcpb.KeyError{failed}
+	p.tellWaiting(m)
+	return p.acknowledge(m)
+}
+
+// acknowledge makes every successful response, and removes the intents that the prewrite has replaced. The client sends no request
+// for them.
+func (p *prewrite) acknowledge(m *Manager) (*kvrpcpb.PrewriteResponse, error) {
+	if p.onePCTS == 0 && !m.rangeLocks.endPrewrite(p.req.StartVersion, p.userKeys, p.intentsHeld) {
+		return nil, staleCommand(p.req.Context.GetRegionId())
 	}
-	if len(resp.Errors) == 0 {
-		resp.MinCommitTs, resp.OnePcCommitTs = p.minCommitTS, p.onePCTS
-		p.tellWaiting(m)
-	}
-	return resp, nil
+	return &kvrpcpb.PrewriteResponse{MinCommitTs: p.minCommitTS, OnePcCommitTs: p.onePCTS}, nil
 }
 
 // reads tells whether the request learns that a key does not exist, which is a read at the start timestamp: nothing may
@@ -166,9 +175,6 @@ func (p *prewrite) heir() uint64 {
 
 // tellWaiting tells the requests that wait for pessimistic locks what became of them.
 func (p *prewrite) tellWaiting(m *Manager) {
-	if m.rangeLocks.has(p.req.StartVersion) { // the locks of the keys replace their intents
-		m.rangeLocks.unlock(p.req.StartVersion, intentsOn(p.userKeys))
-	}
 	switch {
 	case p.committedTS > 0:
 	case p.onePCTS > 0 && (p.pessimistic() || p.validates): // an optimistic transaction can hold shared locks
@@ -259,7 +265,9 @@ func (p *prewrite) run(c *command) error {
 	if cleared, err := p.cleared(); !cleared {
 		return err
 	}
-	p.write(c)
+	if err := p.write(c); err != nil {
+		return err
+	}
 	p.offerToFollower(c.guard, &c.opts)
 	return nil
 }
@@ -275,6 +283,11 @@ func (p *prewrite) checkAll(c *command, keys []prewriteKey) error {
 	}
 	if p.choosesTS() && !c.synced {
 		return maxTSNotSynced()
+	}
+	if holds, err := c.m.rangeLocks.beginPrewrite(c.at.ID, p.req.StartVersion); err != nil {
+		return err
+	} else if holds {
+		p.intentsHeld = &c.leads
 	}
 	for i := range keys {
 		k := &keys[i]
@@ -329,13 +342,13 @@ func (p *prewrite) answerCommitted() {
 }
 
 // write collects the changes, with the locks of the kind that can be had.
-func (p *prewrite) write(c *command) {
+func (p *prewrite) write(c *command) error {
 	plain := p.heldPlain || slices.ContainsFunc(p.keys, prewriteKey.shares)
 	onePC := p.req.TryOnePc && !p.heldAsync && !plain
 	async := p.req.UseAsyncCommit && !plain
 	if async && !onePC && !slices.ContainsFunc(p.keys, prewriteKey.pending) {
 		p.minCommitTS = p.heldMinTS // what the locks say and nothing else, or resolvers come to another timestamp
-		return
+		return nil
 	}
 	if onePC || async {
 		if !p.publish(c, onePC) {
@@ -343,8 +356,7 @@ func (p *prewrite) write(c *command) {
 		}
 	}
 	if onePC {
-		p.commitAtOnce(c, p.keys, c.guard.lock.MinCommitTS)
-		return
+		return p.commitAtOnce(c, p.keys, c.guard.lock.MinCommitTS)
 	}
 	c.reserve(p.room(p.keys, p.prepares))
 	for i := range p.keys {
@@ -357,6 +369,7 @@ func (p *prewrite) write(c *command) {
 	if async {
 		p.minCommitTS = c.guard.lock.MinCommitTS
 	}
+	return nil
 }
 
 // room is how much a command reserves for the records of keys: a lock names the primary, a write record is small and has a key of its own. So has a
@@ -444,18 +457,21 @@ func (p *prewrite) lock(c *command, k *prewriteKey, async bool) {
 }
 
 // commitAtOnce writes the records of keys, and ends the transaction.
-func (p *prewrite) commitAtOnce(c *command, keys []prewriteKey, commitTS uint64) {
+func (p *prewrite) commitAtOnce(c *command, keys []prewriteKey, commitTS uint64) error {
+	if err := c.m.rangeLocks.beginCommit(p.req.StartVersion, c.at.ID, p.rangesHeld); err != nil {
+		return err
+	}
 	c.reserve(p.room(keys, true))
 	for i := range keys {
 		if k := &keys[i]; k.pending() {
 			p.commitKey(c, k, commitTS)
 		}
 	}
-	p.onePCTS = commitTS
-	c.m.rangeLocks.release(p.req.StartVersion, false) // the latches and the in-memory locks protect the write until it is applied
+	p.onePCTS, c.commits = commitTS, p.req.StartVersion
 	if p.pessimistic() {
 		c.ends = p
 	}
+	return nil
 }
 
 // newWrite returns the write record of a key, and writes its long value.

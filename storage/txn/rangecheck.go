@@ -27,6 +27,27 @@ func (m *Manager) leadershipOver(ctx context.Context, region storage.Region, ran
 	return at, join(err, snap.Close())
 }
 
+// leadershipsOver returns this store's leaderships of the regions of ranges. first is the region of the first range. No range may
+// span regions.
+func (m *Manager) leadershipsOver(
+	ctx context.Context, first storage.Region, ranges []storage.ReadRange,
+) (list []leadership, err error) {
+	for region := first; len(ranges) > 0; {
+		at, err := m.leadershipOver(ctx, region, ranges[:1])
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, at)
+		for len(ranges) > 0 && (len(at.end) == 0 || bytes.Compare(mvcc.EncodeKey(ranges[0].End), at.end) <= 0) {
+			ranges = ranges[1:]
+		}
+		if len(ranges) > 0 && m.regions != nil {
+			region = storage.Region{ID: m.regions.Locate(mvcc.EncodeKey(ranges[0].Start)).GetId()}
+		}
+	}
+	return list, nil
+}
+
 // encodeRanges returns ranges of user keys with encoded bounds.
 func encodeRanges(ranges []storage.ReadRange) []storage.ReadRange {
 	encoded := slices.Clone(ranges)
@@ -77,8 +98,8 @@ func (m *Manager) findKeyLocks(
 			uncertain = append(uncertain, s.encoded[i])
 		}
 	}
-	if err = s.scan(ctx, snap, uncertain); s.found == nil {
-		m.rangeLocks.noteGranted(at, txn, ranges)
+	if err = s.scan(ctx, snap, uncertain); err == nil && s.found == nil {
+		err = m.rangeLocks.noteGranted(at, txn, ranges)
 	}
 	return snap, s.found, err
 }

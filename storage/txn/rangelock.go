@@ -60,19 +60,41 @@ func (m *Manager) serveRanges(ctx context.Context, req *kvrpcpb.PessimisticLockR
 	case storage.OpListRanges:
 		return m.listRanges(ctx, req, ranges)
 	case storage.OpConfirmKeys:
-		return m.confirmKeys(ctx, req)
-	case storage.OpUnlockRanges:
-		m.rangeLocks.unlock(req.StartVersion, ranges)
-	case storage.OpRenewRanges:
-		m.rangeLocks.renew(req.StartVersion, rangeTTL(req))
-	case storage.OpReleaseRanges:
-		m.rangeLocks.release(req.StartVersion, true)
+		return m.confirmKeys(ctx, req, ranges)
+	case storage.OpUnlockRanges, storage.OpRenewRanges, storage.OpReleaseRanges:
+		if err := m.maintainRanges(ctx, req, ranges); err != nil {
+			return nil, err
+		}
 	default:
-		m.conc.UpdateMaxTS(req.ForUpdateTs)
+		m.conc.UpdateMaxTS(max(req.ForUpdateTs, req.StartVersion))
 		r := &rangeRequest{m: m, req: req, ranges: ranges, granted: granted, keeps: op == storage.OpLockRanges}
 		return r.response(r.run(ctx))
 	}
 	return &kvrpcpb.PessimisticLockResponse{}, nil
+}
+
+// maintainRanges unlocks, renews or releases the range locks that a transaction has in the store; see storage.SetLeaderCheck.
+func (m *Manager) maintainRanges(ctx context.Context, req *kvrpcpb.PessimisticLockRequest, ranges []storage.ReadRange) (err error) {
+	var named []leadership
+	if storage.HasLeaderCheck(req) {
+		named, err = m.leadershipsOver(ctx, RegionOf(req.Context), ranges)
+	}
+	complete := true
+	switch txn := req.StartVersion; req.Mutations[0].Op {
+	case storage.OpUnlockRanges:
+		complete = m.rangeLocks.unlock(txn, ranges)
+	case storage.OpRenewRanges:
+		m.rangeLocks.renew(txn, rangeTTL(req), named)
+	default:
+		m.rangeLocks.release(txn)
+	}
+	switch {
+	case err != nil || named == nil:
+		return err
+	case !complete:
+		return staleCommand(named[0].region)
+	}
+	return m.rangeLocks.checkOpen(named) // a leadership that is open now has not handed over the earlier state
 }
 
 func (r *rangeRequest) response(err error) (*kvrpcpb.PessimisticLockResponse, error) {

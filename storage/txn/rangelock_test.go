@@ -62,17 +62,6 @@ func TestRangeLocksEndWithLeadership(t *testing.T) {
 	require.NotNil(t, w.checkRange(10, "a", "d").GetConflict(), "locking the range again must not hide the change")
 }
 
-func TestRangeLocksOfNewRegionNeedItsFirstLeader(t *testing.T) {
-	for term, kept := range map[uint64]bool{firstTerm: true, firstTerm + 1: false} {
-		s, w := newLedStore(t)
-		require.Nil(t, w.shareRange(10, "a", "y"))
-		_, right := s.halve(w, "m", term)
-		require.NotNil(t, w.lock(20, -1, "b").GetLocked())
-		require.Equal(t, kept, right.lock(20, -1, "x") != nil)
-		require.Nil(t, right.lock(20, -1, "y"))
-	}
-}
-
 func TestRangeLocksExpireUnlessRenewed(t *testing.T) {
 	runWaitTest(t, func(w waitTest) {
 		require.Nil(w, w.shareRange(10, "a", "c"))

@@ -9,19 +9,17 @@ import (
 	"time"
 
 	"github.com/RaduBerinde/axisds/regiontree"
-	"github.com/pingcap/kvproto/pkg/metapb"
 
-	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/storage"
 )
 
 // rangeTable holds the range locks of a store and the requests that wait for them. It is safe for concurrent use.
 //
-// Range locks are never replicated. They belong to one leadership of their region, follow it through a split, and are lost when it
-// ends, when the region merges, and when their time to live has passed. A full table grants locks without keeping them. All that
-// is safe, because a transaction checks its ranges at commit, and only skips those that the table has held throughout. See also
-// lostlocks.go and drain.go.
+// Range locks belong to one leadership of their region, which hands them over if it ends as planned (rangehandover.go). They are
+// lost in a crash, and when their time to live has passed. A full table grants locks without keeping them. All that is safe,
+// because a transaction checks its ranges at commit, and only skips those that the table has held throughout. See also
+// lostlocks.go.
 //
 // Invariants:
 //   - No transaction holds a lock on a key or range that conflicts with a shared or exclusive range lock of another one.
@@ -39,16 +37,15 @@ type rangeTable struct {
 	bytes   int64
 	regions map[uint64]*regionRanges
 	byTxn   map[uint64][]*rangeHolder
-	waiters []*rangeWaiter // in the order of their arrival
-	closed  []closure      // see drain.go
+	waiters []*rangeWaiter     // in the order of their arrival
+	tenures map[uint64]*tenure // by region
 	// released is a ring of the last transactions that have released their locks. A request that arrives late gets none.
 	released     [256]uint64
 	releasedNext int
 
 	// These are for lostlocks.go.
-	histories  map[uint64]*grantHistory // by region
-	incomplete map[uint64]time.Time     // the transactions with a lock that has expired or was not kept
-	newest     uint64                   // the latest transaction that has been granted a lock
+	historyBytes int64                // of the histories in tenures
+	incomplete   map[uint64]time.Time // the transactions with a lock that has expired or was not kept
 }
 
 // regionRanges are the range locks of one leadership of a region.
@@ -59,13 +56,14 @@ type regionRanges struct {
 
 // rangeHolder has the locks of one transaction in one region.
 type rangeHolder struct {
-	region  *regionRanges
-	txn     uint64
-	modes   storage.RangeMode // at least those in tree
-	expires time.Time
-	lease   storage.LeaseID
-	bytes   int64
-	tree    regiontree.T[[]byte, rangeState] // by user key
+	region     *regionRanges
+	txn        uint64
+	modes      storage.RangeMode // at least those in tree
+	expires    time.Time
+	lease      storage.LeaseID
+	bytes      int64
+	committing bool                             // between beginCommit and endCommit
+	tree       regiontree.T[[]byte, rangeState] // by user key
 }
 
 type rangeState struct {
@@ -79,7 +77,7 @@ const rangeLockFixed = 128
 func newRangeTable(bytesMax int64, now func() time.Time) *rangeTable {
 	return &rangeTable{
 		now: now, bytesMax: bytesMax, regions: make(map[uint64]*regionRanges), byTxn: make(map[uint64][]*rangeHolder),
-		histories: make(map[uint64]*grantHistory), incomplete: make(map[uint64]time.Time),
+		tenures: make(map[uint64]*tenure), incomplete: make(map[uint64]time.Time),
 	}
 }
 
@@ -166,10 +164,16 @@ func (t *rangeTable) dropRegion(r *regionRanges) {
 	}
 }
 
+func (t *rangeTable) dropTxn(txn uint64) {
+	for len(t.byTxn[txn]) > 0 {
+		t.drop(t.byTxn[txn][0])
+	}
+}
+
 func (t *rangeTable) dropExpired(r *regionRanges) {
 	now := t.now()
 	for i := len(r.holders) - 1; i >= 0; i-- {
-		if h := r.holders[i]; now.After(h.expires) {
+		if h := r.holders[i]; now.After(h.expires) && !t.isSealed(r.id) {
 			t.incomplete[h.txn] = now
 			t.drop(h)
 		}
@@ -273,7 +277,7 @@ func (t *rangeTable) grant(
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	region, stale := t.of(at)
-	if stale || t.isClosed(at) && region.holder(txn) == nil {
+	if stale || !t.isOpen(at) {
 		return nil, nil, staleCommand(at.region)
 	}
 	if blockers = region.blockers(txn, ranges); len(blockers) > 0 || slices.Contains(t.released[:], txn) {
@@ -283,7 +287,7 @@ func (t *rangeTable) grant(
 		t.incomplete[txn] = t.now()
 		return nil, nil, nil
 	}
-	h, t.newest = t.enter(at, txn), max(t.newest, txn)
+	h = t.enter(at, txn)
 	h.expires, h.lease = t.now().Add(ttl), lease
 	for _, r := range ranges {
 		t.add(h, bytes.Clone(r.Start), bytes.Clone(r.End), rangeState{mode: r.Mode})
@@ -305,13 +309,21 @@ func (t *rangeTable) markClean(h *rangeHolder, ranges []storage.ReadRange) {
 	}
 }
 
-// unlock removes the modes of ranges from a transaction's locks.
-func (t *rangeTable) unlock(txn uint64, ranges []storage.ReadRange) {
+// unlock removes the modes of ranges from a transaction's locks. It returns false if it had to leave some in a sealed region.
+func (t *rangeTable) unlock(txn uint64, ranges []storage.ReadRange) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	return t.unlockHeld(txn, ranges)
+}
+
+// unlockHeld is unlock for a caller that holds t.mu.
+func (t *rangeTable) unlockHeld(txn uint64, ranges []storage.ReadRange) (complete bool) {
+	complete = true
 	for _, h := range slices.Clone(t.byTxn[txn]) {
 		for _, r := range ranges {
-			if _, found := h.overlap(r, r.Mode); found {
+			if _, found := h.overlap(r, r.Mode); found && t.isSealed(h.region.id) {
+				complete = false
+			} else if found {
 				h.tree.Update(bytes.Clone(r.Start), bytes.Clone(r.End), func(s rangeState) rangeState { return s.without(r.Mode) })
 			}
 		}
@@ -320,6 +332,7 @@ func (t *rangeTable) unlock(txn uint64, ranges []storage.ReadRange) {
 		}
 	}
 	t.wakeBehind(txn)
+	return complete
 }
 
 func (s rangeState) without(modes storage.RangeMode) rangeState {
@@ -329,77 +342,40 @@ func (s rangeState) without(modes storage.RangeMode) rangeState {
 	return s
 }
 
-// has reports whether a transaction has range locks in the store.
-func (t *rangeTable) has(txn uint64) bool {
-	if t.holders.Load() == 0 {
-		return false
-	}
+// release removes all locks of a transaction, which gets no further ones.
+func (t *rangeTable) release(txn uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return len(t.byTxn[txn]) > 0
+	delete(t.incomplete, txn)
+	t.released[t.releasedNext], t.releasedNext = txn, (t.releasedNext+1)%len(t.released)
+	t.dropTxn(txn)
 }
 
-// release removes all locks of a transaction. If final is set, it gets no further ones.
-func (t *rangeTable) release(txn uint64, final bool) {
-	if !final && t.holders.Load() == 0 {
-		return
-	}
+// renew extends the life of a transaction's locks, and the histories that it may need in the leaderships of its request.
+func (t *rangeTable) renew(txn uint64, ttl time.Duration, named []leadership) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if final {
-		delete(t.incomplete, txn)
-		t.released[t.releasedNext], t.releasedNext = txn, (t.releasedNext+1)%len(t.released)
-	}
-	for len(t.byTxn[txn]) > 0 {
-		t.drop(t.byTxn[txn][0])
-	}
-}
-
-func (t *rangeTable) renew(txn uint64, ttl time.Duration) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	now := t.now()
 	for _, h := range t.byTxn[txn] {
-		h.expires = t.now().Add(ttl)
+		h.expires = now.Add(ttl)
+	}
+	for _, at := range named {
+		if known := t.current(at); known != nil {
+			known.history.noteRenewal(now, txn)
+		}
 	}
 }
 
-// split is Manager.Split.
-func (t *rangeTable) split(id, term uint64, regions []*metapb.Region, firstTerm uint64) {
+// checkOpen returns an error unless all leaderships are open.
+func (t *rangeTable) checkOpen(list []leadership) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	parent := t.regions[id]
-	if parent == nil {
-		return
-	}
-	holders := slices.Clone(parent.holders)
-	t.dropRegion(parent)
-	for _, r := range regions {
-		at := leadership{region: r.GetId(), term: firstTerm, version: r.GetRegionEpoch().GetVersion()}
-		if r.GetId() == id {
-			at.term = term
-		}
-		if parent.term != term || parent.version+uint64(len(regions)-1) != at.version || t.regions[at.region] != nil {
-			continue // the locks are of other bounds, or of another leadership
-		}
-		for _, old := range holders {
-			t.inherit(at, old, memcmp.Ceil(r.GetStartKey()), memcmp.Ceil(r.GetEndKey()))
+	for _, at := range list {
+		if !t.isOpen(at) {
+			return staleCommand(at.region)
 		}
 	}
-}
-
-// inherit gives a region the locks of old in [lower, upper). An empty upper is no bound.
-func (t *rangeTable) inherit(at leadership, old *rangeHolder, lower, upper []byte) {
-	old.tree.EnumerateAll(func(start, end []byte, s rangeState) bool {
-		if start = storage.MaxKey(start, lower); len(upper) > 0 {
-			end = storage.MinKey(end, upper)
-		}
-		if bytes.Compare(start, end) < 0 {
-			h := t.enter(at, old.txn)
-			h.expires, h.lease = old.expires, old.lease
-			t.add(h, start, end, s)
-		}
-		return true
-	})
+	return nil
 }
 
 // forget drops the locks of a region whose keys are about to change without regard to them.

@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"context"
 	"fmt"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/mvcc"
+	"github.com/scree-db/scree/storage/storagetest"
 )
 
 // A barrier never lets a follower serve a read that the in-memory locks would block, whether it lists their keys or their range.
@@ -36,4 +38,21 @@ func TestBarrierCoversPendingWrites(t *testing.T) {
 			}
 		}
 	}
+}
+
+// oddLeader is a store that leads the regions with odd IDs.
+type oddLeader struct{ *storagetest.Store }
+
+func (oddLeader) CommitPosition(region uint64) (storage.LogPosition, bool) {
+	return storage.LogPosition{Region: region, Index: 7}, region%2 == 1
+}
+
+func (oddLeader) AwaitAcknowledged(context.Context, storage.LogPosition) error { return nil }
+
+// A barrier has the positions of the regions that the store leads. Later writes commit above it.
+func TestBarrierHasPositionsOfLeaders(t *testing.T) {
+	m := newManagerOn(oddLeader{storagetest.New(t)})
+	b := m.ReadBarrier(10, []uint64{1, 2, 3})
+	require.Equal(t, []storage.LogPosition{{Region: 1, Index: 7}, {Region: 3, Index: 7}}, b.Positions)
+	require.EqualValues(t, 10, m.conc.MaxTS())
 }

@@ -223,7 +223,7 @@ func TestSharedLocksSurviveSplitAndLeaderTransfer(t *testing.T) {
 	}
 	_, right := s.halve(w, "m", firstTerm)
 	require.Equal(t, []uint64{10, 20, 30}, holders(right.lock(40, -1, "x").GetLocked()))
-	require.NoError(t, w.m.HandOver(context.Background(), s.region, s.term))
+	s.handOver(w)
 	require.True(t, stored(t, s, "a"))
 	next := waitTest{t, newManagerOn(s)}
 	s.term++

@@ -33,7 +33,7 @@ func (m *Manager) asksValidation(p *prewrite) bool {
 
 // validate returns a new commit timestamp up to which the transaction's reads are unchanged, or storage.ErrApart. g is published.
 func (m *Manager) validate(ctx context.Context, p *prewrite, g *guard) (commitTS uint64, err error) {
-	v := validation{m: m, txn: p.req.StartVersion, uninterrupted: p.uninterrupted, lapsed: p.lapsed}
+	v := validation{m: m, txn: p.req.StartVersion, locks: p.pessimistic(), uninterrupted: p.uninterrupted, lapsed: p.lapsed}
 	for _, r := range p.piggyback.Reads {
 		if err := v.checkUnlocked(ctx, r); err != nil {
 			return 0, err
@@ -60,6 +60,7 @@ func (m *Manager) validate(ctx context.Context, p *prewrite, g *guard) (commitTS
 	if _, isKeyError := mvcc.KeyError(err); isKeyError { // a lock, or the safe point
 		err = storage.ErrApart
 	}
+	p.rangesHeld = v.held
 	return ts, join(err, v.close())
 }
 
@@ -69,7 +70,9 @@ type validation struct {
 	txn       uint64
 	opts      mvcc.ReadOptions
 	snapshots []storage.Snapshot
+	held      []leadership // see rangeTable.beginCommit
 
+	locks         bool // the transaction is pessimistic, and so may have range locks
 	uninterrupted bool // see storage.Uninterrupted
 	lapsed        bool // see storage.Lapsed
 	unlocked      bool // checkUnlocked has met a range that the transaction does not hold
@@ -106,8 +109,14 @@ func (v *validation) checkUnlocked(ctx context.Context, r storage.ReadRange) err
 	return v.eachRegion(r, func(region *metapb.Region, part storage.ReadRange) error {
 		m, ranges, target := v.m, []storage.ReadRange{part}, storage.Region{ID: region.GetId(), Epoch: region.GetRegionEpoch()}
 		at, err := m.leadershipOver(ctx, target, ranges)
-		if err != nil || len(m.rangeLocks.unprotected(at, v.txn, ranges)) == 0 {
+		if err != nil {
 			return err
+		}
+		if n := len(v.held); v.locks && (n == 0 || v.held[n-1].region != at.region) {
+			v.held = append(v.held, at)
+		}
+		if len(m.rangeLocks.unprotected(at, v.txn, ranges)) == 0 {
+			return nil
 		}
 		v.unlocked = true
 		if v.uninterrupted && m.checkUninterrupted(at, v.txn, v.lapsed, ranges) != nil {

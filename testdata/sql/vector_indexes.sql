@@ -20,16 +20,16 @@ OK, 0 rows affected
 t	CREATE TABLE `t` (
   `first` int(11) DEFAULT NULL,
   `id` int(11) NOT NULL,
-  `vector` vector(2) DEFAULT NULL,
+  `vector` longblob /*M!999999 scree-1 vector(2) */ DEFAULT NULL,
   `tag` int(11) DEFAULT NULL,
-  `e` vector(2) NOT NULL,
+  `e` longblob /*M!999999 scree-1 vector(2) */ NOT NULL,
   PRIMARY KEY (`id`),
-  KEY `tag` (`tag`),
-  VECTOR KEY `vector` (`vector`) `DISTANCE`=euclidean,
-  VECTOR KEY `e` (`e`) `DISTANCE`=cosine,
-  VECTOR KEY `by dot` (`e`) COMMENT 'c' `DISTANCE`=dot,
-  VECTOR KEY `l2` (`e`) `DISTANCE`=euclidean,
-  VECTOR KEY `maria` (`vector`) /*!80000 INVISIBLE */ `DISTANCE`=cosine
+  KEY `tag` (`tag`)
+  /*M!999999 scree , VECTOR KEY `vector` (`vector`) `DISTANCE`=euclidean */
+  /*M!999999 scree , VECTOR KEY `e` (`e`) `DISTANCE`=cosine */
+  /*M!999999 scree , VECTOR KEY `by dot` (`e`) COMMENT 'c' `DISTANCE`=dot */
+  /*M!999999 scree , VECTOR KEY `l2` (`e`) `DISTANCE`=euclidean */
+  /*M!999999 scree , VECTOR KEY `maria` (`vector`) INVISIBLE `DISTANCE`=cosine */
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
 by dot	e	VECTOR	YES
 e	e	VECTOR	YES
@@ -51,8 +51,8 @@ SHOW CREATE TABLE t;
 OK, 0 rows affected
 OK, 0 rows affected
 copy	CREATE TABLE `copy` (
-  `e` vector(2) NOT NULL,
-  VECTOR KEY `e` (`e`) COMMENT 'c' /*!80000 INVISIBLE */ `DISTANCE`=dot
+  `e` longblob /*M!999999 scree-1 vector(2) */ NOT NULL
+  /*M!999999 scree , VECTOR KEY `e` (`e`) COMMENT 'c' INVISIBLE `DISTANCE`=dot */
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
 copy	1	e	1	e	\N	0	\N	\N		VECTOR		c	NO	\N	NO
 OK, 0 rows affected
@@ -60,11 +60,11 @@ OK, 0 rows affected
 t	CREATE TABLE `t` (
   `id` int(11) NOT NULL,
   `tag` int(11) DEFAULT NULL,
-  `embedding` vector(3) NOT NULL,
+  `embedding` longblob /*M!999999 scree-1 vector(3) */ NOT NULL,
   PRIMARY KEY (`id`),
-  KEY `tag` (`tag`),
-  VECTOR KEY `e` (`embedding`) `DISTANCE`=cosine,
-  VECTOR KEY `l2` (`embedding`) `DISTANCE`=euclidean
+  KEY `tag` (`tag`)
+  /*M!999999 scree , VECTOR KEY `e` (`embedding`) `DISTANCE`=cosine */
+  /*M!999999 scree , VECTOR KEY `l2` (`embedding`) `DISTANCE`=euclidean */
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
 
 ours

@@ -18,6 +18,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -29,10 +30,7 @@ type client struct {
 }
 
 func connect(t *testing.T, c *testcluster.Cluster) *client {
-	conn, err := c.DB.Conn(context.Background())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	cl := &client{T: t, conn: conn}
+	cl := &client{T: t, conn: sqltest.Connect(t, c.DB)}
 	cl.id = cl.connectionID()
 	return cl
 }

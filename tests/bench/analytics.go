@@ -20,22 +20,20 @@ import (
 	"github.com/scree-db/scree/internal/bench/runner"
 )
 
-// analyticsOptions are the flags of -analytics and -mixed.
+// analyticsOptions are the flags of -analytics.
 type analyticsOptions struct {
-	enabled, mixed bool
-	evict          bool   // the restart also empties the page cache of the data
-	scaleOut       string // numbers of stores to compare; empty: none
-	stores         int    // of a production deployment; 0 means productionStores
-	cores          int    // for which times are estimated; 0: none
-	duckdb         string // candidates for DuckDB's command-line program
-	duckdbDriver   string // the program built from tools/duckdb
-	reports        string // directory of JSON and HTML reports
-	publish        string // page that gets their figures
-	dir            string // directory that keeps data between runs; empty means temporary
-	config         string // Scree's configuration file
-	set, queries   string
-	tpcds          string // directory of the TPC-DS kit
-	debian         string // directory of Debian's package indexes
+	enabled      bool
+	evict        bool   // the restart also empties the page cache of the data
+	stores       int    // of a production deployment; 0 means productionStores
+	cores        int    // for which times are estimated; 0: none
+	duckdb       string // candidates for DuckDB's command-line program
+	reports      string // directory of JSON and HTML reports
+	publish      string // page that gets their figures
+	dir          string // directory that keeps data between runs; empty means temporary
+	config       string // Scree's configuration file
+	set, queries string
+	tpcds        string // directory of the TPC-DS kit
+	debian       string // directory of Debian's package indexes
 }
 
 func (o *analyticsOptions) register(fs *flag.FlagSet) {
@@ -48,19 +46,14 @@ func (o *analyticsOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.evict, "evict", false, "for -analytics: remove the data from the page cache before each query after the restart")
 	fs.StringVar(&o.tpcds, "tpcds", "bin/tpcds-kit", "for -set tpcds: its generators, from `make tpcds`")
 	fs.StringVar(&o.debian, "debian", "bin/debian", "for -set debian and languages: the package indexes, from `make debian`")
-	fs.BoolVar(&o.mixed, "mixed", false, "run the queries of TPC-H while TPC-C runs, "+
-		"and compare the speed of both with that of each alone")
-	fs.StringVar(&o.scaleOut, "scaleout", "", "run TPC-H and large joins and groupings in one process and on clusters with these "+
-		"numbers of stores, such as 1,3,6, and report CPU time and bytes per process")
 	fs.IntVar(&o.cores, "cores", 0, "for -analytics: also run both engines with this many threads, "+
 		"and estimate their times on as many cores")
 	fs.StringVar(&o.duckdb, "duckdb", "bin/.duckdb/bin/duckdb,bin/duckdb-driver",
 		"DuckDB's programs for -analytics, from `make duckdb duckdb-driver`, of which the newest runs; empty: none")
-	fs.StringVar(&o.duckdbDriver, "duckdb-driver", "bin/duckdb-driver", "DuckDB for -changing, from `make duckdb-driver`; empty: none")
 	fs.StringVar(&o.reports, "reports", "", "directory for the JSON and HTML reports of -analytics")
 	fs.StringVar(&o.publish, "publish", "", "page that gets the figures of -optimizations, of -section, or of -reports with a chart")
-	fs.StringVar(&o.dir, "dir", "", "directory that keeps the data of -analytics and -mixed for the next run; empty at first")
-	fs.StringVar(&o.config, "config", "", "configuration file for Scree in -analytics, -mixed, -changing and -ch")
+	fs.StringVar(&o.dir, "dir", "", "directory that keeps the data of -analytics for the next run; empty at first")
+	fs.StringVar(&o.config, "config", "", "configuration file for Scree in -analytics and -ch")
 }
 
 // configArgs returns the arguments that pass -config to Scree.

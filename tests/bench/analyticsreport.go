@@ -17,7 +17,7 @@ func (a *analyticsRun) tables(r, restarted *report.Report) string {
 	for _, e := range r.Engines {
 		head = append(head, e.Name+", warm", "first", "restarted", "CPU")
 	}
-	queries.head(append(head, "ratio", "answer")...)
+	queries.head(append(head, "ratio", "spread", "answer")...)
 	cells := func(s, again report.Summary, cpu time.Duration) []string {
 		return []string{s.Warm.String(), s.First.String(), again.First.String(), ms(cpu / time.Duration(r.Runs))}
 	}
@@ -29,7 +29,7 @@ func (a *analyticsRun) tables(r, restarted *report.Report) string {
 			line = append(line, cells(result.Summary(), restarted.Queries[i].Results[e].Summary(), cpu)...)
 			totalCPU[e] += cpu
 		}
-		queries.line(append(line, ratioCell(q.Ratio()), string(q.Answer))...)
+		queries.line(append(line, ratioCell(q.Ratio()), ratioCell(q.Spread()), string(q.Answer))...)
 	}
 	all, ratio := []string{"all"}, 0.0
 	memory.head("", "load, ms", "peak memory of the load", "of the queries", "after a restart")
@@ -44,12 +44,16 @@ func (a *analyticsRun) tables(r, restarted *report.Report) string {
 			processes.line(p.name, seconds(p.cpu-u.loaded[i].cpu), mib(p.peak), mib(p.disk), mib(p.columnar))
 		}
 	}
-	queries.line(append(all, ratioCell(ratio), "")...)
+	queries.line(append(all, ratioCell(ratio), "", "")...)
 	title := r.Title()
 	for _, peer := range r.Engines[1:] {
 		title += ", beside " + peer.Name + " " + peer.Version
 	}
-	return fmt.Sprintf("%s, %d runs, times in ms\n\n%s\n%s\n%s", title, r.Runs, &queries, &memory, &processes)
+	title += fmt.Sprintf(", %d runs, times in ms, other work on the machine: %s", r.Runs, r.Engines[0].BusyText())
+	for _, warning := range r.Warnings() {
+		title += "\nwarning: " + warning
+	}
+	return fmt.Sprintf("%s\n\n%s\n%s\n%s", title, &queries, &memory, &processes)
 }
 
 func totalPeak(usages []processUsage) string {

@@ -17,6 +17,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
+// chWriters is the number of TPC-C clients in -ch.
+const chWriters = 8
+
 const chQueries = 22
 
 // chPhase is a run of go-tpc's CH-benCHmark.
@@ -46,9 +49,9 @@ func measureCH(ctx context.Context, o *options, w io.Writer, dir string) (err er
 	if err := warmUp.run(ctx, o, s, 10*runMax, "--count", strconv.Itoa(2*chQueries)); err != nil {
 		return err
 	}
-	phases := []*chPhase{{name: "queries alone", analysts: 1}, {name: "together", writers: mixedConnections, analysts: 1},
-		{name: "transactions alone", writers: mixedConnections},
-		{name: "together, queries at low priority", writers: mixedConnections, analysts: 1, analyst: "analyst"},
+	phases := []*chPhase{{name: "queries alone", analysts: 1}, {name: "together", writers: chWriters, analysts: 1},
+		{name: "transactions alone", writers: chWriters},
+		{name: "together, queries at low priority", writers: chWriters, analysts: 1, analyst: "analyst"},
 		{name: "queries alone, afterwards", analysts: 1}}
 	for _, p := range phases {
 		if err := p.run(ctx, o, s, o.oltp.length); err != nil {
@@ -187,7 +190,7 @@ func reportCH(o *options, phases []*chPhase) string {
 	line(fmt.Sprintf("the %d that ran in all phases", common), total)
 	return fmt.Sprintf("CH-benCHmark, %s, %d warehouses, %d connections for transactions and one for queries, %s a phase\n\n%s\n"+
 		"Together, transactions have %.2f of their throughput alone, and %.2f with queries at low priority.\n\n%s\n",
-		o.topology, o.oltp.warehouses[0], mixedConnections, o.oltp.length, summary.String(),
+		o.topology, o.oltp.warehouses[0], chWriters, o.oltp.length, summary.String(),
 		together.newOrders/transactions.newOrders, prioritized.newOrders/transactions.newOrders, queries.String())
 }
 

@@ -29,8 +29,7 @@ type options struct {
 	section                 string // of the page of -publish
 	oltp                    oltpOptions
 	analytics               analyticsOptions
-	changing                changingOptions
-	ch                      bool
+	ch, files               bool
 	shapes, optimizations   bool
 	statements              bool
 	shapeScale              float64
@@ -49,12 +48,13 @@ func main() {
 	var o options
 	flag.StringVar(&o.scree, "scree", "bin/scree", "binary to measure")
 	flag.StringVar(&o.mariadbd, "mariadbd", "mariadbd", "the peer; empty: none")
-	flag.StringVar(&o.goTPC, "go-tpc", "bin/go-tpc", "load generator for -oltp, -mixed and -ch")
+	flag.StringVar(&o.goTPC, "go-tpc", "bin/go-tpc", "load generator for -oltp and -ch")
 	scale := flag.String("scale", "0.1", "TPC-H scale factor")
 	flag.IntVar(&o.runs, "runs", 2, "runs of each query, of which the fastest counts")
 	flag.DurationVar(&o.limit, "limit", time.Minute, "for -shapes and -optimizations: a statement that takes longer is given up")
 	flag.StringVar(&o.section, "section", "", "with -publish: the marked section that gets the first table of the output")
 	flag.BoolVar(&o.ch, "ch", false, "run the CH-benCHmark: transactions and queries over the same tables, alone and together")
+	flag.BoolVar(&o.files, "files", false, "compare exports, and TPC-H over Parquet and CSV files, with DuckDB's")
 	flag.IntVar(&o.bulkRows, "bulk", 0, "run large transactions of this many rows, and the statements after them")
 	flag.BoolVar(&o.shapes, "shapes", false, "measure single operations at the sizes N and 10N")
 	flag.BoolVar(&o.statements, "statements", false, "compare the CPU time of small statements with MariaDB's")
@@ -66,12 +66,11 @@ func main() {
 	o.capacity.register(flag.CommandLine)
 	o.topology = playground
 	flag.Var(&o.topology, "topology",
-		"for -analytics, -oltp, -bulk, -changing, -ch, -vector and -shapes: playground, "+
+		"for -analytics, -oltp, -bulk, -ch, -vector and -shapes: playground, "+
 			"or production (placement driver, three stores and gateway; two gateways for -shapes); "+
 			"for -analytics, -oltp and -bulk also nodes (three)")
 	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
 	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
-	o.changing.register(flag.CommandLine)
 	o.views.register(flag.CommandLine)
 	o.oltp.register(flag.CommandLine)
 	o.analytics.register(flag.CommandLine)
@@ -133,14 +132,12 @@ func measure(ctx context.Context, o *options, w io.Writer, dir string) error {
 		return publish(o.analytics.reports, o.analytics.publish)
 	case o.analytics.enabled:
 		return measureAnalytics(ctx, o, w, dir)
-	case o.analytics.scaleOut != "":
-		return measureScaleOut(ctx, o, w, dir)
+	case o.files:
+		return measureFiles(ctx, o, w, dir)
 	case len(o.capacity.sizes) > 0:
 		return measureCapacity(ctx, o, w, dir)
 	case o.capacity.resize:
 		return measureResize(ctx, o, w, dir)
-	case o.changing.enabled:
-		return measureChanging(ctx, o, w, dir)
 	case o.views.sizes != "":
 		return measureViews(ctx, o, w, dir)
 	case o.vector.set != "":
@@ -163,8 +160,6 @@ func measure(ctx context.Context, o *options, w io.Writer, dir string) error {
 		return measureReplicatedOLTP(ctx, o, w, dir)
 	case o.oltp.enabled:
 		return measureSingleOLTP(ctx, o, w, dir)
-	case o.analytics.mixed:
-		return measureMixed(ctx, o, w, dir)
 	}
 	return errors.New("no benchmark is selected; -help lists them")
 }

@@ -39,7 +39,7 @@ func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.BoolVar(&o.enabled, "oltp", false, "run sysbench and TPC-C")
 	fs.BoolVar(&o.logs, "log-bin", false, "measure the delay of the binary log; with -oltp, compare Scree with and without the log")
 	fs.DurationVar(&o.length, "time", 4*time.Second,
-		"length of a run of -oltp, -capacity, -mixed, -ch, the scenario writes of -changing, and -soak, whose default is an hour")
+		"length of a run of -oltp, -capacity, -ch and -soak, whose default is an hour")
 	fs.StringVar(&o.only, "workloads", "", "run only those workloads of -oltp, -capacity or -shapes that match this regular "+
 		"expression, such as 'write|tpcc'")
 	fs.StringVar(&o.galera, "galera", "/usr/lib/galera/libgalera_smm.so", "Galera's library, for -oltp -topology production")
@@ -51,7 +51,7 @@ func (o *oltpOptions) register(fs *flag.FlagSet) {
 	fs.DurationVar(&o.delay, "delay", 0, "with -oltp -topology nodes, the time added to a round trip between nodes")
 	listVar(fs, &o.rows, "rows", []int{20_000, 100_000, 500_000}, "rows in each of sysbench's four tables")
 	listVar(fs, &o.warehouses, "warehouses", []int{1, 2, 10},
-		"warehouses of TPC-C; of -mixed, -ch, -soak and -capacity the first counts")
+		"warehouses of TPC-C; of -ch, -soak and -capacity the first counts")
 	listVar(fs, &o.connections, "connections", []int{1, 8, 64}, "connections of the runs of -oltp")
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,8 +12,6 @@ import (
 	"slices"
 	"strconv"
 	"time"
-
-	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/internal/bench/sets"
 	"github.com/scree-db/scree/internal/tpch"
@@ -49,7 +46,6 @@ func measureOptimizations(ctx context.Context, o *options, w io.Writer, dir stri
 	if err != nil {
 		return err
 	}
-	mysql.RegisterReaderHandler("rows", loadedRows())
 	only, set := regexp.MustCompile(o.oltp.only), sets.TPCH(scale)
 	r := &optimizationRun{out: w, set: set, rows: set.LazyFiles(filepath.Join(dir, "rows")), gains: map[string]optimizationGain{}}
 	r.table.head("optimization", "cost", "with, ms", "without", "gain", "rows examined", "requests", "allocations")
@@ -69,18 +65,6 @@ func measureOptimizations(ctx context.Context, o *options, w io.Writer, dir stri
 		return err
 	}
 	return publishGains(o.analytics.publish, r.gains)
-}
-
-// loadedRows returns a source of rows for a table like lineitem.
-func loadedRows() func() io.Reader {
-	var text []byte
-	for i := range 400_000 {
-		day := fmt.Sprintf("2026-%02d-%02d", 1+i%12, 1+i%28)
-		text = fmt.Appendf(text, "%d\t%d\t%d\t%d\t", i/4, i*7919%50021, i%2503, i%4)
-		text = fmt.Appendf(text, "%d.00\t%d.%02d\t0.0%d\t0.0%d\t", i%50, i%99991, i%100, i%9, i%7)
-		text = fmt.Appendf(text, "N\tO\t%[1]s\t%[1]s\t%[1]s\tNONE\tAIR\tenvío número %[2]d\n", day, i)
-	}
-	return func() io.Reader { return bytes.NewReader(text) }
 }
 
 // optimizationRun holds what the measurements of all topologies share.

@@ -28,11 +28,13 @@ type viewOptions struct {
 	sizes  string
 	length time.Duration
 	rounds int
+	rate   int
 }
 
 func (o *viewOptions) register(fs *flag.FlagSet) {
 	fs.StringVar(&o.sizes, "views", "", "measure materialized views over tables with these comma-separated numbers of rows")
 	fs.DurationVar(&o.length, "view-time", 20*time.Second, "for -views: length of each measurement")
+	fs.IntVar(&o.rate, "rate", 1000, "for -views: updates a second")
 	fs.IntVar(&o.rounds, "view-rounds", 3, "for -views: pairs of measurements of the writers, without and with views; 0: none")
 }
 
@@ -73,7 +75,7 @@ func measureViews(ctx context.Context, o *options, w io.Writer, dir string) erro
 	var reads, costs table
 	for size := range strings.SplitSeq(o.views.sizes, ",") {
 		rows, err := strconv.Atoi(size)
-		if err != nil || rows < 1 || o.changing.rate < 1 {
+		if err != nil || rows < 1 || o.views.rate < 1 {
 			return fmt.Errorf("-views %q: want positive numbers of rows, and a positive -rate", size)
 		}
 		scree, err := deploy(ctx, o, o.topology, dir, "dashboard")
@@ -246,7 +248,7 @@ func (r *viewRun) measureReads(ctx context.Context, out *table) error {
 	for variant, prefix := range []string{withView, uncached, withoutView} {
 		times[variant] = make([][]time.Duration, len(dashboards))
 		began := time.Now()
-		updates, err := r.whileUpdating(ctx, r.o.changing.rate, func() error {
+		updates, err := r.whileUpdating(ctx, r.o.views.rate, func() error {
 			for i := 0; time.Since(began) < r.o.views.length || i < len(dashboards); i++ {
 				time.Sleep(dashboardPause)
 				start, d := time.Now(), i%len(dashboards)

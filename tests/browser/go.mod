@@ -1,13 +1,13 @@
 module github.com/scree-db/scree/tests/browser
 
-go 1.26
+go 1.27.0
 
 replace github.com/scree-db/scree/tests/lib/clientsuite => ../lib/clientsuite
 
 require (
-	github.com/chromedp/cdproto v0.161.4
-	github.com/chromedp/chromedp v0.24.8
-	github.com/go-sql-driver/mysql v1.10.1
+	github.com/chromedp/cdproto v0.162.8
+	github.com/chromedp/chromedp v0.25.0
+	github.com/go-sql-driver/mysql v1.11.0
 	github.com/scree-db/scree/tests/lib/clientsuite v0.0.0-00010101000000-000000000000
 	github.com/stretchr/testify v1.12.1
 )

@@ -26,6 +26,24 @@ func TestSummary(t *testing.T) {
 	require.Equal(t, []string{"<i>", "20"}, value[[]string](t, ctx, texts(".frequent span")))
 }
 
+// TestSummaryOfAllRows checks that the summary of a long result covers all of it, unless the statement must not run again.
+func TestSummaryOfAllRows(t *testing.T) {
+	ctx := open(t, 1280, 900, false)
+	navigate(t, ctx, "#sql")
+	const query = "SELECT a.n_regionkey x, IF(c.n_regionkey, '<i>', NULL) x FROM tpch.nation a, tpch.nation b, tpch.nation c"
+	run(t, ctx, query)
+	press(t, ctx, "Summary")
+	until(t, ctx, `document.querySelector(".histogram")?.ariaLabel === "Histogram of x: 3125, 3125, 3125, 3125, 3125"`)
+	require.Equal(t, []string{"x", "bigint", "0", "5", "0", "4", "x", "varchar", "3,125 (20 %)", "1", "<i>", "<i>"},
+		value[[]string](t, ctx, texts(".summary td:not(:last-child)")))
+	require.Equal(t, []string{"<i>", "12,500"}, value[[]string](t, ctx, texts(".frequent span")))
+
+	run(t, ctx, query+" FOR SHARE")
+	until(t, ctx, `document.querySelector(".summary") === null`)
+	press(t, ctx, "Summary")
+	until(t, ctx, `/first 1,000 rows.*it takes locks/.test(document.querySelector(".result .warning")?.textContent)`)
+}
+
 // TestDownload checks the files that the browser saves.
 func TestDownload(t *testing.T) {
 	ctx, dir := open(t, 1280, 900, false), t.TempDir()

@@ -1,6 +1,6 @@
 module github.com/scree-db/scree/tests/client-2023
 
-go 1.26
+go 1.27.0
 
 replace github.com/scree-db/scree/tests/lib/clientsuite => ../lib/clientsuite
 
@@ -16,7 +16,7 @@ require (
 	github.com/cznic/mathutil v0.0.0-20181122101859-297441e03548 // indirect
 	github.com/dgryski/go-farm v0.0.0-20190423205320-6a90982ecee2 // indirect
 	github.com/elastic/gosigar v0.14.2 // indirect
-	github.com/go-sql-driver/mysql v1.10.1 // indirect
+	github.com/go-sql-driver/mysql v1.11.0 // indirect
 	github.com/gogo/protobuf v1.3.2 // indirect
 	github.com/golang/protobuf v1.5.3 // indirect
 	github.com/google/btree v1.1.2 // indirect

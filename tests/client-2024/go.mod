@@ -1,10 +1,13 @@
 module github.com/scree-db/scree/tests/client-2024
 
-go 1.26
+go 1.27.0
 
 replace github.com/scree-db/scree/tests/lib/clientsuite => ../lib/clientsuite
 
-require github.com/scree-db/scree/tests/lib/clientsuite v0.0.0-00010101000000-000000000000
+require (
+	github.com/scree-db/scree/tests/lib/clientsuite v0.0.0-00010101000000-000000000000
+	github.com/tikv/client-go/v2 v2.0.8-0.20241120024459-05d115b3e88b
+)
 
 require (
 	filippo.io/edwards25519 v1.2.0 // indirect
@@ -16,7 +19,7 @@ require (
 	github.com/cznic/mathutil v0.0.0-20181122101859-297441e03548 // indirect
 	github.com/dgryski/go-farm v0.0.0-20240924180020-3414d57e47da // indirect
 	github.com/docker/go-units v0.5.0 // indirect
-	github.com/go-sql-driver/mysql v1.10.1 // indirect
+	github.com/go-sql-driver/mysql v1.11.0 // indirect
 	github.com/gogo/protobuf v1.3.2 // indirect
 	github.com/golang/protobuf v1.5.4 // indirect
 	github.com/google/btree v1.1.2 // indirect
@@ -35,7 +38,6 @@ require (
 	github.com/remyoudompheng/bigfft v0.0.0-20200410134404-eec4a21b6bb0 // indirect
 	github.com/stretchr/testify v1.12.1 // indirect
 	github.com/tiancaiamao/gp v0.0.0-20221230034425-4025bc8a4d4a // indirect
-	github.com/tikv/client-go/v2 v2.0.8-0.20241120024459-05d115b3e88b // indirect
 	github.com/tikv/pd/client v0.0.0-20241111073742-238d4d79ea31 // indirect
 	github.com/twmb/murmur3 v1.1.3 // indirect
 	go.etcd.io/etcd/api/v3 v3.5.10 // indirect

@@ -1,6 +1,6 @@
 module github.com/scree-db/scree/tests/client-2026
 
-go 1.26
+go 1.27.0
 
 replace github.com/scree-db/scree/tests/lib/clientsuite => ../lib/clientsuite
 
@@ -19,7 +19,7 @@ require (
 	github.com/cznic/mathutil v0.0.0-20181122101859-297441e03548 // indirect
 	github.com/dgryski/go-farm v0.0.0-20240924180020-3414d57e47da // indirect
 	github.com/docker/go-units v0.5.0 // indirect
-	github.com/go-sql-driver/mysql v1.10.1 // indirect
+	github.com/go-sql-driver/mysql v1.11.0 // indirect
 	github.com/gogo/protobuf v1.3.2 // indirect
 	github.com/golang/protobuf v1.5.4 // indirect
 	github.com/google/btree v1.1.2 // indirect

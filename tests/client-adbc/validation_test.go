@@ -69,8 +69,10 @@ func (q *quirks) GetMetadata(code adbc.InfoCode) any {
 	switch code {
 	case adbc.InfoDriverName:
 		return "ADBC Flight SQL Driver - Go"
-	case adbc.InfoDriverVersion, adbc.InfoDriverArrowVersion:
+	case adbc.InfoDriverVersion:
 		return "(unknown or development build)"
+	case adbc.InfoDriverArrowVersion:
+		return "v" + arrow.PkgVersion
 	case adbc.InfoDriverADBCVersion:
 		return adbc.AdbcVersion1_1_0
 	case adbc.InfoVendorName:

@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/replication/changes/changestest"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -64,36 +65,13 @@ func (l *binlogFixture) resolve() { l.log.Resolve(tso.At(time.Now().Add(time.Hou
 
 func (l *binlogFixture) exec(text string) {
 	l.t.Helper()
-	_, err := l.DB.Exec(text)
-	require.NoError(l.t, err, text)
+	sqltest.Exec(l.t, l.DB, text)
 }
 
 // rows returns the result of a query, one line per row.
-func rows(t *testing.T, db interface {
-	Query(string, ...any) (*sql.Rows, error)
-}, query string,
-) string {
+func rows(t *testing.T, db sqltest.Querier, query string) string {
 	t.Helper()
-	r, err := db.Query(query)
-	require.NoError(t, err, query)
-	defer r.Close()
-	cols, err := r.Columns()
-	require.NoError(t, err)
-	vals, refs := make([]sql.NullString, len(cols)), make([]any, len(cols))
-	for i := range vals {
-		refs[i] = &vals[i]
-	}
-	var out []string
-	for r.Next() {
-		require.NoError(t, r.Scan(refs...))
-		line := make([]string, len(vals))
-		for i, v := range vals {
-			line[i] = v.String
-		}
-		out = append(out, strings.Join(line, "|"))
-	}
-	require.NoError(t, r.Err())
-	return strings.Join(out, "\n")
+	return strings.Join(sqltest.Query(t, db, query).Lines("|", ""), "\n")
 }
 
 // TestStatements checks the SQL statements and variables that concern the binary log.
@@ -162,8 +140,7 @@ func TestPrivileges(t *testing.T) {
 		_, err := db.Exec(c.query)
 		require.ErrorContains(t, err, c.privilege, c.query)
 		l.exec("GRANT " + c.privilege + " ON *.* TO reader")
-		_, err = db.Exec(c.query)
-		require.NoError(t, err, c.query)
+		sqltest.Exec(t, db, c.query)
 	}
 }
 

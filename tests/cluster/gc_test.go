@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,6 +20,7 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/cluster/gcworker"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -84,11 +84,9 @@ func storeOf(c *testcluster.Cluster, id uint64) *node.Store {
 	return c.Nodes.Stores()[0]
 }
 
-func sum(t testing.TB, q interface {
-	QueryRow(query string, args ...any) *sql.Row
-}) (n int) {
-	require.NoError(t, q.QueryRow("SELECT SUM(v) FROM t").Scan(&n))
-	return n
+func sum(t testing.TB, q sqltest.Querier) int {
+	t.Helper()
+	return sqltest.Value[int](t, q, "SELECT SUM(v) FROM t")
 }
 
 // values is "(from, v), ..." for rows [from, to).
@@ -132,9 +130,7 @@ func TestOldVersionsGo(t *testing.T) {
 	deleted := rowKey(t, c, "t", 7)
 	eventually(t, "nothing is left", func() bool { return len(versions(t, c, deleted).Writes) == 0 })
 	require.Equal(t, 10*(rows-1), sum(t, c.DB))
-	var n int
-	require.NoError(t, c.DB.QueryRow("SELECT COUNT(*) FROM t WHERE v = 10").Scan(&n))
-	require.Equal(t, rows-1, n, "the index, too")
+	require.Equal(t, rows-1, sqltest.Value[int](t, c.DB, "SELECT COUNT(*) FROM t WHERE v = 10"), "the index, too")
 	require.NotZero(t, c.Nodes.Stores()[0].Status().GC.Versions)
 }
 
@@ -149,8 +145,7 @@ func TestReadsBelowTheSafePoint(t *testing.T) {
 	require.Equal(t, 3, sum(t, tx))
 	writer, err := c.DB.Begin()
 	require.NoError(t, err)
-	_, err = writer.Exec("INSERT INTO t VALUES (3, 3)")
-	require.NoError(t, err)
+	sqltest.Exec(t, writer, "INSERT INTO t VALUES (3, 3)")
 	old, err := c.Client.TS(ctx)
 	require.NoError(t, err)
 	c.Exec("UPDATE t SET v = 10")

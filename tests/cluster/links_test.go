@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // These tests check that a cluster keeps serving while one network link is broken.
@@ -170,26 +171,11 @@ func (c *cluster) checkSQL(t *assert.CollectT) {
 
 // checkExchange requires that several stores take part in a join. The gateway would hide a failure by running the join itself.
 func (c *cluster) checkExchange(t *assert.CollectT) {
-	result, err := c.db.Query(`SET tidb_allow_mpp = ON, tidb_enforce_mpp = ON;
-		EXPLAIN ANALYZE SELECT COUNT(*) FROM t a JOIN t b ON a.k = b.k`)
+	r, err := sqltest.Read(c.db.Query(`SET tidb_allow_mpp = ON, tidb_enforce_mpp = ON;
+		EXPLAIN ANALYZE SELECT COUNT(*) FROM t a JOIN t b ON a.k = b.k`))
 	require.NoError(t, err)
-	defer result.Close()
-	columns, err := result.Columns()
-	require.NoError(t, err)
-	var plan strings.Builder
-	for result.Next() {
-		fields := make([]any, len(columns))
-		for i := range fields {
-			fields[i] = new([]byte)
-		}
-		require.NoError(t, result.Scan(fields...))
-		for _, f := range fields {
-			fmt.Fprintf(&plan, "%s\t", *f.(*[]byte))
-		}
-		plan.WriteString("\n")
-	}
-	require.NoError(t, result.Err())
-	require.Regexp(t, `HashJoin.*stores:\{\d+: [1-9]\d* rows(; \d+: [1-9]\d* rows)+\}`, plan.String())
+	plan := strings.Join(r.Lines("\t", ""), "\n")
+	require.Regexp(t, `HashJoin.*stores:\{\d+: [1-9]\d* rows(; \d+: [1-9]\d* rows)+\}`, plan)
 }
 
 func (c *cluster) checkDirect(t *assert.CollectT) {

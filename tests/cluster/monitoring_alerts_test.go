@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/tests/lib/testcluster"
@@ -18,6 +18,7 @@ import (
 // Every alert has a runbook line, and every metric that it names exists. A misspelled name would silence the alert.
 func TestAlertsNameExistingMetrics(t *testing.T) {
 	c := testcluster.Start(t, testcluster.Options{})
+	require.NoError(t, c.Nodes.PD().LabelStore(t.Context(), c.Nodes.Stores()[0].ID(), map[string]string{"zone": "a"}))
 	have := map[string]bool{"up": true} // Prometheus adds it
 	for _, collector := range []prometheus.Collector{c.Gateway, c.Client, c.Nodes.PD().Router(), stopcheck.FailuresTolerated} {
 		described(collector, have)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // client sends statements over one protocol.
@@ -79,25 +81,14 @@ func readRows(rows *sql.Rows, err error) (r result) {
 	}
 	defer rows.Close()
 	for more := true; more; more = rows.NextResultSet() {
-		types, err := rows.ColumnTypes()
-		if err != nil {
-			return result{err: err}
-		}
-		r.columns = make([]column, len(types))
-		for i, t := range types {
+		set, err := sqltest.ReadSet(rows)
+		r.columns, r.rows = make([]column, len(set.Types)), append(r.rows, set.Rows...)
+		for i, t := range set.Types {
 			_, scale, _ := t.DecimalSize()
 			r.columns[i] = column{t.DatabaseTypeName(), int(scale)}
 		}
-		into := make([]any, len(types))
-		for rows.Next() {
-			row := make([]sql.NullString, len(types))
-			for i := range row {
-				into[i] = &row[i]
-			}
-			if err := rows.Scan(into...); err != nil {
-				return result{err: err}
-			}
-			r.rows = append(r.rows, row)
+		if r.err = err; err != nil {
+			return r
 		}
 	}
 	r.err = rows.Err()

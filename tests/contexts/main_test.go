@@ -67,6 +67,7 @@ func TestContexts(t *testing.T) {
 		for _, g := range generators {
 			run("generated,"+g.name, func(t *testing.T) { generated.runGenerated(t, c, seed, g.workload(seed)) })
 		}
+		run("files", func(t *testing.T) { newComparison(t).runFiles(t, c, seed) })
 		for _, path := range scriptsOf(t, seed) {
 			run(filepath.Base(path), func(t *testing.T) { scripted.runScript(t, c, seed, path) })
 		}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // contents maps the names of a database's tables to their contents.
@@ -35,8 +37,7 @@ func read(t *testing.T, s *server, database string, textJSON bool) contents {
 	conn, err := s.db.Conn(t.Context())
 	require.NoError(t, err)
 	defer conn.Close()
-	_, err = conn.ExecContext(t.Context(), "SET time_zone = '+00:00', sql_mode = ''")
-	require.NoError(t, err)
+	sqltest.Exec(t, conn, "SET time_zone = '+00:00', sql_mode = ''")
 	r, all := reader{t, conn, database, textJSON}, contents{}
 	for _, row := range r.query("SELECT table_name FROM information_schema.tables WHERE table_schema = ?", database) {
 		all[row[0]] = r.table(row[0])
@@ -95,37 +96,13 @@ func (r reader) table(name string) (c tableContents) {
 // null stands for NULL. The workload generates no such string.
 const null = "<NULL>"
 
-func (r reader) query(text string, args ...any) (result [][]string) {
+func (r reader) query(text string, args ...any) [][]string {
 	statement, err := r.conn.PrepareContext(r.t.Context(), text)
 	require.NoError(r.t, err, text)
 	defer statement.Close()
-	rows, err := statement.QueryContext(r.t.Context(), args...)
+	result, err := sqltest.Read(statement.QueryContext(r.t.Context(), args...))
 	require.NoError(r.t, err, text)
-	_, result = scan(r.t, rows)
-	return result
-}
-
-// scan reads and closes a result.
-func scan(t *testing.T, rows *sql.Rows) (columns []string, result [][]string) {
-	defer rows.Close()
-	columns, err := rows.Columns()
-	require.NoError(t, err)
-	values, into := make([]sql.NullString, len(columns)), make([]any, len(columns))
-	for i := range values {
-		into[i] = &values[i]
-	}
-	for rows.Next() {
-		require.NoError(t, rows.Scan(into...))
-		row := make([]string, len(values))
-		for i, v := range values {
-			if row[i] = v.String; !v.Valid {
-				row[i] = null
-			}
-		}
-		result = append(result, row)
-	}
-	require.NoError(t, rows.Err())
-	return columns, result
+	return result.Texts(null)
 }
 
 // canonicalJSON sorts the members of a document and writes its numbers as exact fractions. It returns other text unchanged.

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // channelWarnings returns the warnings of the cluster's channel.
@@ -14,12 +15,8 @@ func (s *server) channelWarnings(t *testing.T) (all string) {
 	conn, err := s.db.Conn(t.Context())
 	require.NoError(t, err)
 	defer conn.Close()
-	_, err = conn.ExecContext(t.Context(), "SHOW REPLICA STATUS")
-	require.NoError(t, err)
-	rows, err := conn.QueryContext(t.Context(), "SHOW WARNINGS")
-	require.NoError(t, err)
-	_, values := scan(t, rows)
-	for _, row := range values {
+	sqltest.Exec(t, conn, "SHOW REPLICA STATUS")
+	for _, row := range sqltest.Query(t, conn, "SHOW WARNINGS").Texts(null) {
 		all += row[2] + "\n"
 	}
 	return all

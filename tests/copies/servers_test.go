@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/tests/lib/launch"
 	"github.com/scree-db/scree/tests/lib/mariadbtest"
 	"github.com/scree-db/scree/tests/lib/ports"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 type serverKind int
@@ -74,22 +75,11 @@ func command(t *testing.T, args ...string) {
 // exec also works in cleanup functions, where the test's context is canceled.
 func (s *server) exec(t *testing.T, statement string) {
 	t.Helper()
-	_, err := s.db.ExecContext(context.WithoutCancel(t.Context()), statement)
-	require.NoError(t, err, statement)
+	sqltest.Exec(t, s.db, statement)
 }
 
 // records returns the rows of a result as maps from column names to values.
-func (s *server) records(t *testing.T, query string) (result []map[string]string) {
+func (s *server) records(t *testing.T, query string) []map[string]string {
 	t.Helper()
-	rows, err := s.db.QueryContext(t.Context(), query)
-	require.NoError(t, err, query)
-	columns, values := scan(t, rows)
-	for _, row := range values {
-		record := map[string]string{}
-		for i, name := range columns {
-			record[name] = row[i]
-		}
-		result = append(result, record)
-	}
-	return result
+	return sqltest.Query(t, s.db, query).Records(null)
 }

@@ -57,8 +57,7 @@ const extraSeeds = 3
 
 func (f *fixture) unapplied() (names []string) {
 	for _, id := range optimization.All() {
-		// tests/sim and TestRoundTrips apply the rules of transactions, and TestColumnsMatchRows that of loads.
-		if id.Applications() == 0 && !id.InTransactionClient() && id != optimization.ColumnarLoad {
+		if id.Applications() == 0 && !id.InTransactionClient() { // tests/sim and TestRoundTrips apply those
 			names = append(names, id.String())
 		}
 	}

@@ -1,7 +1,6 @@
 package differential
 
 import (
-	"database/sql"
 	"math/rand/v2"
 	"runtime"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/tests/lib/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -41,7 +41,7 @@ func newFixture(t *testing.T) *fixture {
 	runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), workers))
 	f := &fixture{}
 	if *screeDSN != "" {
-		db := open(t, *screeDSN)
+		db := sqltest.Open(t, *screeDSN)
 		f.local, f.remote = newSession(t, db), newSession(t, db)
 	} else {
 		c := testcluster.Start(t, testcluster.Options{Mode: compat.MySQL, Memory: executor.NewMemory(0)})
@@ -51,7 +51,7 @@ func newFixture(t *testing.T) *fixture {
 	f.remote.mustExec(t, "SET tidb_enforce_mpp = ON")
 	f.findOptimizations(t)
 	if *oracleDSN != "" {
-		f.oracle = newSession(t, open(t, *oracleDSN))
+		f.oracle = newSession(t, sqltest.Open(t, *oracleDSN))
 		// With these optimizations on, MySQL itself is wrong: it applies a predicate to values that compare equal to the intended
 		// ones but are not identical.
 		f.oracle.mustExec(t, "SET optimizer_switch = 'derived_condition_pushdown=off,derived_merge=off,materialization=off'")
@@ -83,13 +83,6 @@ func (f *fixture) findOptimizations(t *testing.T) {
 			f.fastPaths &^= p
 		}
 	}
-}
-
-func open(t *testing.T, dsn string) *sql.DB {
-	db, err := sql.Open("mysql", dsn)
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, db.Close()) })
-	return db
 }
 
 // begin starts a seed in a new database with the given tables.

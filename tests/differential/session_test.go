@@ -10,27 +10,21 @@ import (
 	"testing"
 
 	"github.com/go-sql-driver/mysql"
-	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/sqlgen"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 type session struct{ conn *sql.Conn }
 
 func newSession(t *testing.T, db *sql.DB) *session {
-	conn, err := db.Conn(t.Context())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	s := &session{conn}
+	s := &session{sqltest.Connect(t, db)}
 	s.mustExec(t, "SET NAMES utf8mb4 COLLATE utf8mb4_bin", "SET time_zone = 'Europe/Berlin'", "SET group_concat_max_len = 1 << 26")
 	return s
 }
 
 func (s *session) mustExec(t *testing.T, list ...string) {
-	for _, text := range list {
-		_, err := s.conn.ExecContext(t.Context(), text)
-		require.NoError(t, err, text)
-	}
+	sqltest.Exec(t, s.conn, list...)
 }
 
 // result holds normalized rows, sorted unless the query defines their order.
@@ -76,20 +70,9 @@ func (s *session) runFresh(t *testing.T, st sqlgen.Statement) (all result) {
 
 // query runs one statement of a script.
 func (s *session) query(t *testing.T, st sqlgen.Statement, text string) result {
-	rows, err := s.conn.QueryContext(t.Context(), text)
-	if err != nil {
-		return result{err: err}
-	}
-	defer rows.Close()
-	names, err := rows.Columns()
-	require.NoError(t, err)
+	r, err := sqltest.Read(s.conn.QueryContext(t.Context(), text))
 	var out []string
-	fields, into := make([]sql.NullString, len(names)), make([]any, len(names))
-	for i := range fields {
-		into[i] = &fields[i]
-	}
-	for rows.Next() {
-		require.NoError(t, rows.Scan(into...), st)
+	for _, fields := range r.Rows {
 		line := make([]string, len(fields))
 		for i, field := range fields {
 			line[i] = st.Normalize(i, field)
@@ -99,7 +82,7 @@ func (s *session) query(t *testing.T, st sqlgen.Statement, text string) result {
 	if !st.Ordered {
 		slices.Sort(out)
 	}
-	return result{out, rows.Err()}
+	return result{out, err}
 }
 
 // code returns the number of the error, or 0 if it is none or an internal one.

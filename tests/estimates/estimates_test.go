@@ -3,7 +3,6 @@
 package estimates
 
 import (
-	"context"
 	"database/sql"
 	"fmt"
 	"math"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -45,9 +45,7 @@ const (
 )
 
 func load(t *testing.T, db *sql.DB) {
-	for _, ddl := range schema {
-		run(t, db, ddl)
-	}
+	run(t, db, schema...)
 	random := rand.New(rand.NewPCG(1, 1))
 	var order, line, stock, sale []string
 	for d := 1; d <= districts; d++ {
@@ -107,11 +105,7 @@ func fill(t *testing.T, db *sql.DB, tables map[string][]string) {
 	}
 }
 
-func run(t *testing.T, db *sql.DB, text string) {
-	t.Helper()
-	_, err := db.ExecContext(context.Background(), text)
-	require.NoError(t, err)
-}
+var run = sqltest.Exec
 
 // queries are run as written, and with /*ix*/ replaced by each of the alternatives.
 var queries = []struct {
@@ -222,14 +216,11 @@ func TestNewestRows(t *testing.T) {
 	t.Parallel()
 	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
 	run(t, db, "SET GLOBAL tidb_enable_auto_analyze = OFF")
-	for _, ddl := range []string{
+	run(t, db,
 		`CREATE TABLE district (d INT PRIMARY KEY, next INT)`,
 		`CREATE TABLE line (d INT, o INT, number INT, item INT, PRIMARY KEY (d, o, number))`,
 		`CREATE TABLE stock (item INT PRIMARY KEY, quantity INT)`,
-		`CREATE TABLE visit (id INT PRIMARY KEY, day DATE, page INT, KEY (day), KEY (page))`,
-	} {
-		run(t, db, ddl)
-	}
+		`CREATE TABLE visit (id INT PRIMARY KEY, day DATE, page INT, KEY (day), KEY (page))`)
 	lines := func(from, to int) (rows []string) {
 		for o := from; o < to; o++ {
 			for d := range 10 {
@@ -301,17 +292,13 @@ func (n node) qError() float64 {
 }
 
 func explain(t *testing.T, db *sql.DB, query string) (plan []node) {
-	rows, err := db.QueryContext(context.Background(), "EXPLAIN ANALYZE "+query)
-	require.NoError(t, err)
-	defer rows.Close()
-	for rows.Next() {
+	for scan := range sqltest.Each(t, db, "EXPLAIN ANALYZE "+query) {
 		var n node
 		var task, memory, disk string
-		require.NoError(t, rows.Scan(&n.id, &n.expected, &n.found, &task, &n.access, &n.execution, &n.info, &memory, &disk))
+		scan(&n.id, &n.expected, &n.found, &task, &n.access, &n.execution, &n.info, &memory, &disk)
 		n.ran = n.execution != ""
 		plan = append(plan, n)
 	}
-	require.NoError(t, rows.Err())
 	return plan
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -18,14 +19,11 @@ import (
 func TestSkewedJoins(t *testing.T) {
 	t.Parallel()
 	db := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64}).DB
-	for _, ddl := range []string{
+	run(t, db,
 		`CREATE TABLE genre (id INT PRIMARY KEY, name VARCHAR(20))`,
 		`CREATE TABLE studio (id INT PRIMARY KEY, name VARCHAR(20))`,
 		`CREATE TABLE movie (id INT PRIMARY KEY, genre INT, studio INT, title VARCHAR(20))`,
-		`CREATE TABLE part (id INT PRIMARY KEY, movie INT, language INT)`,
-	} {
-		run(t, db, ddl)
-	}
+		`CREATE TABLE part (id INT PRIMARY KEY, movie INT, language INT)`)
 	const names, movies, blockbusters, parts = 100, 5000, 20, 20_000
 	random := rand.New(rand.NewPCG(1, 1))
 	var name, movie, part []string
@@ -74,11 +72,9 @@ func TestSkewedJoins(t *testing.T) {
 	// Sampling for a locking read does not fix the transaction's snapshot.
 	tx, err := db.BeginTx(t.Context(), nil)
 	require.NoError(t, err)
-	_, err = tx.ExecContext(t.Context(), "SELECT p.id FROM "+joined+" WHERE m.title = 'title 7' FOR UPDATE")
-	require.NoError(t, err)
+	run(t, tx, "SELECT p.id FROM "+joined+" WHERE m.title = 'title 7' FOR UPDATE")
 	run(t, db, "UPDATE genre SET name = 'changed' WHERE id = 1")
-	var seen string
-	require.NoError(t, tx.QueryRowContext(t.Context(), "SELECT name FROM genre WHERE id = 1").Scan(&seen))
+	seen := sqltest.Value[string](t, tx, "SELECT name FROM genre WHERE id = 1")
 	require.NoError(t, tx.Rollback())
 	require.Equal(t, "changed", seen)
 }

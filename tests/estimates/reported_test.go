@@ -114,9 +114,7 @@ func TestReportedPlans(t *testing.T) {
 	}
 	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64})
-	for _, ddl := range reportedSchema {
-		run(t, c.DB, ddl)
-	}
+	run(t, c.DB, reportedSchema...)
 	fill(t, c.DB, reportedRows())
 	for _, q := range reported {
 		t.Run(q.text, func(t *testing.T) {

@@ -117,9 +117,7 @@ func TestTPCC(t *testing.T) {
 	}
 	t.Parallel()
 	c := testcluster.Start(t, testcluster.Options{ColumnsRowsMin: math.MaxInt64})
-	for _, ddl := range tpccSchema {
-		run(t, c.DB, ddl)
-	}
+	run(t, c.DB, tpccSchema...)
 	fill(t, c.DB, tpccRows())
 	for _, q := range tpccStatements {
 		t.Run(q.text, func(t *testing.T) {

@@ -1,13 +1,13 @@
 package histories
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"slices"
-	"strings"
 
-	"github.com/go-sql-driver/mysql"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // connection is a session on one server. It keeps its prepared statements, so that they run again after other statements and DDL.
@@ -29,12 +29,7 @@ type rows []string
 func (r rows) sorted() rows { return slices.Sorted(slices.Values(r)) }
 
 // code returns the server's error code, or 0.
-func (o outcome) code() uint16 {
-	if refusal, ok := errors.AsType[*mysql.MySQLError](o.err); ok {
-		return refusal.Number
-	}
-	return 0
-}
+func (o outcome) code() uint16 { return sqltest.Code(o.err) }
 
 func (o outcome) answered() bool { return o.err == nil || o.code() != 0 }
 
@@ -81,33 +76,10 @@ func readRows(cursor *sql.Rows, err error) (o outcome) {
 		return outcome{err: err}
 	}
 	for more := true; more && err == nil; more = cursor.NextResultSet() {
-		var result rows
-		result, err = readResultSet(cursor)
-		o.results = append(o.results, result)
+		var set sqltest.Result
+		set, err = sqltest.ReadSet(cursor)
+		o.results = append(o.results, set.Lines("|", "NULL"))
 	}
-	o.err = errors.Join(err, cursor.Err(), cursor.Close())
+	o.err = errors.Join(cmp.Or(err, cursor.Err()), cursor.Close())
 	return o
-}
-
-func readResultSet(cursor *sql.Rows) (result rows, err error) {
-	names, err := cursor.Columns()
-	if err != nil {
-		return nil, err
-	}
-	values, targets, texts := make([]sql.NullString, len(names)), make([]any, len(names)), make([]string, len(names))
-	for i := range values {
-		targets[i] = &values[i]
-	}
-	for cursor.Next() {
-		if err := cursor.Scan(targets...); err != nil {
-			return nil, err
-		}
-		for i, v := range values {
-			if texts[i] = v.String; !v.Valid {
-				texts[i] = "NULL"
-			}
-		}
-		result = append(result, strings.Join(texts, "|"))
-	}
-	return result, nil
 }

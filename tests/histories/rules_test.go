@@ -14,9 +14,6 @@ type rule struct{ name, reason string }
 var (
 	lockWait = &rule{"lock wait",
 		"The plans decide which rows and gaps of a table are locked, so only one of the servers might wait. Rivals test the waits."}
-	splitUnderLocks = &rule{"split under range locks",
-		"Documented: SPLIT TABLE moves leaders, which lose their range locks, so that the holder may commit or fail with error 1213. " +
-			"The idioms of tests/isolation run under such splits."}
 	levelWithinTransaction = &rule{"level within a transaction",
 		"The schedule keeps one isolation level for a session and its open transaction."}
 	uncertainSnapshot = &rule{"uncertain snapshot",

@@ -80,9 +80,6 @@ func (s *schedule) forbids(next step) *rule {
 		if exclusive && other.open || i != next.session && (other.tablesLocked || conflicts) {
 			return lockWait
 		}
-		if next.feature == splitTable && other.rangeLocks && other.locks != 0 { // tables may share a region
-			return splitUnderLocks
-		}
 	}
 	switch {
 	case own.open && next.isolation != "":

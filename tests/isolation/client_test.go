@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"sync/atomic"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // maxAttempts bounds the attempts of a transaction. A client that needs more is starving.
@@ -44,7 +46,7 @@ func tx(body program) program {
 			body(c)
 			c.commit()
 			c.attempt = 0
-			if c.err != nil && errorCode(c.err) != deadlock {
+			if c.err != nil && sqltest.Code(c.err) != deadlock {
 				c.close() // rolls back; error 1213 must have done so itself
 			}
 		})
@@ -92,7 +94,7 @@ func (c *client) do(format string, args ...any) (result int) {
 // try is do for a statement that may meet a duplicate key.
 func (c *client) try(format string, args ...any) int {
 	result := c.do(format, args...)
-	if errorCode(c.err) == duplicateKey {
+	if sqltest.Code(c.err) == duplicateKey {
 		c.err = nil
 		return duplicate
 	}

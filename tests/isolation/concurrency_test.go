@@ -1,7 +1,6 @@
 package isolation
 
 import (
-	"context"
 	"database/sql"
 	"io"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/sqlscript"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // testConcurrency runs scripts of several sessions, in databases of their own. The block "sql a" runs statements in session
@@ -113,7 +113,4 @@ func (s *sessions) start(t *testing.T, name string, conn *sql.Conn, stmt string)
 	}
 }
 
-func ask(t *testing.T, conn *sql.Conn, query string) (val string) {
-	require.NoError(t, conn.QueryRowContext(context.Background(), query).Scan(&val))
-	return val
-}
+var ask = sqltest.Value[string]

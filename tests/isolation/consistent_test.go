@@ -10,6 +10,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 var consistentSchema = []string{
@@ -54,7 +56,7 @@ func testConsistentReads(t *testing.T, at *site) {
 		assert.Equal(t, want, ask(t, reader, query), query)
 	}
 	_, err := reader.ExecContext(t.Context(), "SELECT (SELECT COUNT(*) FROM later WHERE v > 0) FROM account FOR UPDATE")
-	assert.EqualValues(t, 1412, errorCode(err))
+	assert.EqualValues(t, 1412, sqltest.Code(err))
 	do(t, reader, "UPDATE entry SET u = 2") // its own version replaces that of the snapshot, also in an index
 	assert.Equal(t, "11", ask(t, reader, "SELECT (SELECT SUM(v) FROM entry FORCE INDEX (by_v) WHERE v > 0) FROM account FOR UPDATE"))
 	do(t, reader, "ROLLBACK")
@@ -124,7 +126,7 @@ func testProvisionalSnapshot(t *testing.T, reader, rival *sql.Conn) {
 		do(t, rival, "UPDATE entry SET v = 7")
 		var got string
 		if err := reader.QueryRowContext(t.Context(), c.second).Scan(&got); err != nil {
-			assert.EqualValues(t, 1213, errorCode(err), c)
+			assert.EqualValues(t, 1213, sqltest.Code(err), c)
 		} else {
 			assert.Equal(t, c.onInnoDB, got, c)
 		}
@@ -224,7 +226,7 @@ func testReusedUniqueValue(t *testing.T, at *site) {
 			assert.Equal(t, "0", ask(t, reader, "SELECT COUNT(n) FROM users WHERE email = 'c@x'"), "another value")
 			var got string
 			if err := reader.QueryRowContext(t.Context(), query).Scan(&got); err != nil {
-				assert.EqualValues(t, 1213, errorCode(err), query)
+				assert.EqualValues(t, 1213, sqltest.Code(err), query)
 				assert.Equal(t, "1", ask(t, reader, "SELECT COUNT(*) FROM payments"), "the transaction is rolled back")
 			} else {
 				assert.Equal(t, want, got, query)

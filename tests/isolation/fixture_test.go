@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // fixture is the database of an idiom.
@@ -96,7 +98,7 @@ func (fx *fixture) administer(statements ...string) (rows []string) {
 
 // isTransient reports whether an application repeats its transaction after an error.
 func (fx *fixture) isTransient(err error) bool {
-	return errorCode(err) == deadlock || fx.faults.kills() && isDisconnection(err)
+	return sqltest.Code(err) == deadlock || fx.faults.kills() && isDisconnection(err)
 }
 
 func (fx *fixture) resetRows() {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/tests/lib/deployment"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 var (
@@ -59,6 +60,7 @@ func TestIsolation(t *testing.T) {
 			t.Run("range_locks=on", s.runGroups)
 			s.runRangeLockGroups(t)
 			t.Run("waiters", func(t *testing.T) { testWaitersBehindRange(t, s) })
+			t.Run("writers of a shared range", func(t *testing.T) { testWritersOfSharedRangeQueue(t, s) })
 			s.rangeLocks, s.settings = false, []string{"SET scree_range_locks = OFF"}
 		}
 		t.Run("range_locks=off", s.runGroups)
@@ -72,6 +74,7 @@ func (s *site) runRangeLockGroups(t *testing.T) {
 	t.Run("semi-consistent updates", func(t *testing.T) { testSemiConsistentUpdates(t, s) })
 	t.Run("reused unique value", func(t *testing.T) { testReusedUniqueValue(t, s) })
 	t.Run("unique entries", func(t *testing.T) { testSharersOfUniqueEntry(t, s) })
+	t.Run("references", func(t *testing.T) { testLocksByReference(t, s) })
 	t.Run("snapshot after functions", func(t *testing.T) { testSnapshotFollowsFunctionLocks(t, s) })
 	t.Run("user-level lock before the snapshot", func(t *testing.T) { testSnapshotFollowsUserLock(t, s) })
 	t.Run("user-level lock in a condition", func(t *testing.T) { testUserLockInCondition(t, s) })
@@ -108,9 +111,7 @@ func clusterSite(t *testing.T, c *deployment.Cluster, seed uint64) *site {
 }
 
 func judgeSite(t *testing.T) *site {
-	db, err := sql.Open("mysql", *judge)
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, db.Close()) })
+	db := sqltest.Open(t, *judge)
 	db.SetMaxIdleConns(0)
 	return &site{servers: []*sql.DB{db}, seed: *firstSeed, collation: deployment.Recommended.Collation(), rangeLocks: true}
 }
@@ -124,10 +125,7 @@ func (s *site) runGroups(t *testing.T) {
 
 func (s *site) resetDatabase(t *testing.T) {
 	s.created = nil
-	for _, text := range []string{"DROP DATABASE IF EXISTS script", "CREATE DATABASE script COLLATE " + s.collation} {
-		_, err := s.servers[0].ExecContext(t.Context(), text)
-		require.NoError(t, err, text)
-	}
+	do(t, s.servers[0], "DROP DATABASE IF EXISTS script", "CREATE DATABASE script COLLATE "+s.collation)
 }
 
 // connect opens the n-th session of a script. The server of the first depends on the seed and the script's name.

@@ -9,9 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/go-sql-driver/mysql"
-
-	"github.com/scree-db/scree/internal/sqlclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 const duplicateKey, deadlock = 1062, 1213
@@ -19,14 +17,6 @@ const duplicateKey, deadlock = 1062, 1213
 var errDisconnected = errors.New("the connection is lost")
 
 func isDisconnection(err error) bool { return errors.Is(err, errDisconnected) }
-
-// errorCode returns the server's error code, or 0.
-func errorCode(err error) uint16 {
-	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		return e.Number
-	}
-	return 0
-}
 
 // link is a connection that opens on demand. After it is lost, the next statement connects to the next server.
 type link struct {
@@ -75,7 +65,7 @@ func (l *link) close() {
 
 // classify turns an error that is not the server's answer into errDisconnected.
 func (l *link) classify(err error) error {
-	if err == nil || errorCode(err) != 0 {
+	if err == nil || sqltest.Code(err) != 0 {
 		return err
 	}
 	l.close()
@@ -83,15 +73,12 @@ func (l *link) classify(err error) error {
 }
 
 // query returns the rows of a statement, with | between the values.
-func (l *link) query(text string) (rows []string, err error) {
+func (l *link) query(text string) ([]string, error) {
 	if err := l.open(); err != nil {
 		return nil, err
 	}
-	err = sqlclient.Query(l.ctx, l.conn, text, func(row []sql.RawBytes) error {
-		rows = append(rows, joinValues(row))
-		return nil
-	})
-	return rows, l.classify(err)
+	r, err := sqltest.Read(l.conn.QueryContext(l.ctx, text))
+	return r.Lines("|", ""), l.classify(err)
 }
 
 func isQuery(text string) bool { return strings.HasPrefix(text, "SELECT") }

@@ -13,10 +13,10 @@ import (
 	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
-// TestLostLocks has transactions take a lock and then find no row in a log, without keeping that locked. After a leader
-// transfer another transaction adds that row, and takes a lock that it should have waited for. The locked range is unchanged.
+// TestLostLocks has transactions take a lock and then find no row in a log, without keeping that locked. After a leader transfer
+// and a crash, another transaction adds that row, and takes a lock that it should have waited for. The locked range is unchanged.
 // Some transactions lock it again before they commit. Two read no log, as their clients could have passed on what they had written.
-// Transactions that take all their locks after two transfers have lost none, and must commit.
+// Transactions whose lost locks no other one has wanted must commit, and so must those that take all their locks later.
 func TestLostLocks(t *testing.T) {
 	const insert, query, remove = "INSERT INTO t VALUES (#5, #5)", "SELECT * FROM log WHERE n = #", "DELETE FROM t WHERE k = #5"
 	const share, lock = "SELECT k FROM t WHERE k = #5 FOR SHARE", "SELECT k FROM t WHERE k = #5 FOR UPDATE"
@@ -37,6 +37,7 @@ func TestLostLocks(t *testing.T) {
 	c := deployment.Start(t, deployment.Recommended)
 	s := clusterSite(t, c, 1)
 	s.resetDatabase(t)
+	s.servers = s.servers[:1] // the others may crash
 	try := func(conn *sql.Conn, n int, statements ...string) error {
 		for _, text := range statements {
 			if _, err := conn.ExecContext(t.Context(), strings.ReplaceAll(text, "#", fmt.Sprint(n+1))); err != nil {
@@ -66,20 +67,97 @@ func TestLostLocks(t *testing.T) {
 		open = append(open, s.connect(t, n+1))
 		run(open[n], n, "INSERT INTO t VALUES (#1, #1)", "BEGIN", query)
 	}
-	transfer := func() {
-		var leader string
-		require.NoError(t, other.QueryRowContext(t.Context(), `SELECT store_id FROM information_schema.tikv_region_peers
-			JOIN information_schema.tikv_region_status USING (region_id) WHERE is_leader AND table_name = 't'`).Scan(&leader))
-		c.TransferLeaders(t, leader)
+	const bystander = 500
+	bystanders := []string{
+		lock, share, remove, insert, "SELECT * FROM t WHERE id = #1 FOR UPDATE", "UPDATE t SET k = #5 WHERE k = #1",
+		"SELECT * FROM t WHERE id = #1 FOR SHARE",
 	}
-	transfer()
+	var untouched []*sql.Conn
+	for i, statement := range bystanders {
+		untouched = append(untouched, s.connect(t, len(open)+i+1))
+		run(untouched[i], bystander+i, "INSERT INTO t VALUES (#1, #1)", "BEGIN", statement, query)
+	}
+	transfer := func() { c.TransferLeaders(t, leaderOf(t, other, "t")) }
+	for transfer(); c.ServerOf(t, leaderOf(t, other, "t")) == c.Servers[0]; {
+		transfer()
+	}
+	victim := c.ServerOf(t, leaderOf(t, other, "t"))
+	require.NoError(t, victim.Kill())
 	for n, x := range cases {
 		run(other, n, "BEGIN", "INSERT INTO log VALUES (#)", x.second, "COMMIT")
-		assert.ErrorIs(t, try(open[n], n, strings.Split(x.last, "; ")...), &mysql.MySQLError{Number: 1213}, x)
+		err := try(open[n], n, strings.Split(x.last, "; ")...)
+		assert.ErrorIs(t, err, &mysql.MySQLError{Number: 1213}, x)
+		assert.ErrorContains(t, err, "a lock was lost", x)
 	}
-	transfer() // the grant history no longer reaches back to their start
+	for n := range 200 {
+		run(other, 1000+n, "BEGIN", lock, "COMMIT")
+	}
+	victim.Restart(t)
+	transfer()
+	for i, statement := range bystanders {
+		assert.NoError(t, try(untouched[i], bystander+i, "UPDATE t SET k = k WHERE id = #1", "COMMIT"), statement)
+	}
 	for i, script := range unharmed {
 		n := len(cases) + i
 		assert.NoError(t, try(open[n], n, strings.Split(script, "; ")...), script)
+	}
+}
+
+// leaderOf returns the ID of the store that leads the first region of a table.
+func leaderOf(t *testing.T, conn *sql.Conn, table string) (store string) {
+	require.NoError(t, conn.QueryRowContext(t.Context(), `SELECT store_id FROM information_schema.tikv_region_peers
+		JOIN information_schema.tikv_region_status USING (region_id) WHERE is_leader AND table_name = ?`, table).Scan(&store))
+	return store
+}
+
+// TestLocksMoveWithTheirLeader checks that locks of each kind keep others waiting through transfers, splits and restarts, and that
+// they are released where they are then.
+func TestLocksMoveWithTheirLeader(t *testing.T) {
+	c := deployment.Start(t, deployment.Recommended)
+	s := clusterSite(t, c, 1)
+	s.resetDatabase(t)
+	s.servers = s.servers[:1] // the others are restarted
+	exec := func(conn *sql.Conn, text string) error {
+		_, err := conn.ExecContext(t.Context(), text)
+		return err
+	}
+	other := s.connect(t, 0)
+	require.NoError(t, exec(other, "CREATE TABLE t (id INT PRIMARY KEY, k INT, n INT, KEY (k))"))
+	require.NoError(t, exec(other, "INSERT INTO t VALUES (10, 10, 0), (20, 20, 0), (30, 30, 0), (70, 70, 0), (90, 90, 0)"))
+	cases := []struct{ statement, probe, end string }{
+		{"UPDATE t SET n = 1 WHERE k = 10", "t FORCE INDEX (k) WHERE k = 10", "COMMIT"},
+		{"UPDATE t SET n = 1 WHERE id = 20", "t WHERE id = 20", "COMMIT"},
+		{"SELECT * FROM t WHERE id = 30 FOR SHARE", "t WHERE id = 30", "COMMIT"},
+		{"SELECT * FROM t WHERE id BETWEEN 40 AND 60 FOR SHARE", "t WHERE id BETWEEN 55 AND 56", "COMMIT"},
+		{"INSERT INTO t VALUES (80, 80, 0)", "t FORCE INDEX (k) WHERE k = 80", "COMMIT"},
+		{"DELETE FROM t WHERE id > 85", "t WHERE id > 95", "ROLLBACK"},
+	}
+	var holders []*sql.Conn
+	for i, x := range cases {
+		holders = append(holders, s.connect(t, i+1))
+		for _, text := range []string{"BEGIN", x.statement, "SELECT COUNT(*) FROM t"} {
+			require.NoError(t, exec(holders[i], text))
+		}
+	}
+	probe := func(from string) error { return exec(other, "SELECT * FROM "+from+" FOR UPDATE NOWAIT") }
+	changes := []func(){
+		func() { c.TransferLeaders(t, leaderOf(t, other, "t")) },
+		func() { require.NoError(t, exec(other, "SPLIT TABLE t BY (15), (50), (92)")) },
+	}
+	for _, server := range c.Servers[1:c.Nodes] {
+		changes = append(changes, func() {
+			require.NoError(t, server.Stop())
+			server.Restart(t)
+		})
+	}
+	for i, change := range changes {
+		change()
+		for _, x := range cases {
+			assert.ErrorIs(t, probe(x.probe), &mysql.MySQLError{Number: 3572}, "%s, after change %d", x.statement, i)
+		}
+	}
+	for i, x := range cases {
+		assert.NoError(t, exec(holders[i], x.end), x.statement)
+		assert.NoError(t, probe(x.probe), x.statement)
 	}
 }

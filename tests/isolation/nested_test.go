@@ -10,6 +10,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // nestedSchema has functions that count the rows of c. Each table's trigger stores that count in @n.
@@ -82,6 +84,6 @@ func testNestedReads(t *testing.T, at *site) {
 	do(t, holder, "BEGIN", "SELECT n INTO @p FROM p WHERE id = 1 FOR UPDATE")
 	do(t, waiter, "SET innodb_lock_wait_timeout = 1")
 	_, err := waiter.ExecContext(t.Context(), "INSERT INTO handled VALUES (1)")
-	require.EqualValues(t, 1205, errorCode(err), "no handler of a trigger catches a lock timeout")
+	require.EqualValues(t, 1205, sqltest.Code(err), "no handler of a trigger catches a lock timeout")
 	do(t, holder, "COMMIT")
 }

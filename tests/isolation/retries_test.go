@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // testEffectsOfRetries has statements wait for a row that then changes. Each of their side effects must happen once.
@@ -98,7 +100,7 @@ func testCachedLockClauses(t *testing.T, at *site) {
 		for run := range 3 {
 			do(t, holder, "BEGIN", "EXECUTE q USING @id")
 			_, err := rival.ExecContext(t.Context(), "SELECT * FROM t WHERE id = 1 FOR SHARE NOWAIT")
-			assert.EqualValues(t, want, errorCode(err), "run %d of %s", run, query)
+			assert.EqualValues(t, want, sqltest.Code(err), "run %d of %s", run, query)
 			do(t, holder, "COMMIT")
 		}
 	}

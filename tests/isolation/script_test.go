@@ -14,8 +14,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 const pollInterval = 5 * time.Millisecond
@@ -166,28 +166,9 @@ func (r script) await(want []string, query string) {
 }
 
 // lines returns the rows of a query, with | between the values.
-func lines(t *testing.T, conn *sql.Conn, query string) (out []string) {
+func lines(t *testing.T, conn *sql.Conn, query string) []string {
 	t.Helper()
-	require.NoError(t, sqlclient.Query(t.Context(), conn, query, func(row []sql.RawBytes) error {
-		out = append(out, joinValues(row))
-		return nil
-	}), query)
-	return out
+	return sqltest.Query(t, conn, query).Lines("|", "")
 }
 
-func joinValues(row []sql.RawBytes) string {
-	values := make([]string, len(row))
-	for i, v := range row {
-		values[i] = string(v)
-	}
-	return strings.Join(values, "|")
-}
-
-// do runs statements that must succeed.
-func do(t *testing.T, conn *sql.Conn, statements ...string) {
-	t.Helper()
-	for _, text := range statements {
-		_, err := conn.ExecContext(t.Context(), text)
-		require.NoError(t, err, text)
-	}
-}
+var do = sqltest.Exec

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -27,6 +28,7 @@ var grantRounds = flag.Int("grants", 8, "how many sets of grants testRandomGrant
 //   - No result, error text or warning depends on what the account may not read. Each statement also runs in a twin database, which
 //     differs in all of that.
 //   - Nothing changes that the account may not write.
+//   - COPY of a query is refused if and only if the query is.
 //   - With -judge, a statement is refused if and only if the oracle refuses it.
 func testRandomGrants(t *testing.T, ours gateways) {
 	mysql.RegisterReaderHandler("id", func() io.Reader { return strings.NewReader("999\n") })
@@ -109,8 +111,17 @@ func (c *grantComparison) compare(s sqlgen.Statement, agreement agreement) {
 			c.checkWrites(s.Change)
 		}
 	}
-	if s.Query != "" && c.compareOne(s, s.Query, agreement) == 0 {
+	if s.Query == "" {
+		return
+	}
+	code := c.compareOne(s, s.Query, agreement)
+	if code == 0 {
 		c.counts["allowed queries"]++
+	}
+	if s.Change == "" && re(`^\(*(SELECT|WITH) `).MatchString(s.Query) && (code == 0 || slices.Contains(refusalCodes, code)) {
+		const outsideDirectory = 1290 // the target is checked after the query
+		got := outcome(c.t, c.ours.user.conn, "COPY ("+s.Query+") TO '../a.csv'")
+		assert.Equal(c.t, fmt.Sprint("ERROR ", cmp.Or(code, outsideDirectory)), got, "COPY of: %s\n%s", s.Query, c.ours.granted)
 	}
 }
 
@@ -197,7 +208,7 @@ func (s *grantSite) run(statements ...string) {
 // grant replaces the account's privileges, renews the statistics, and connects the account to the next server.
 func (s *grantSite) grant(tables []sqlgen.Table, grants []tableGrants) {
 	to := " TO " + s.name
-	s.run("REVOKE ALL PRIVILEGES, GRANT OPTION FROM "+s.name, "GRANT EXECUTE ON "+s.name+".*"+to)
+	s.run("REVOKE ALL PRIVILEGES, GRANT OPTION FROM "+s.name, "GRANT EXECUTE ON "+s.name+".*"+to, "GRANT FILE ON *.*"+to)
 	s.granted = ""
 	for i, table := range tables {
 		s.run("GRANT SELECT, INSERT, UPDATE, DELETE ON v"+table.Name+to, "GRANT SELECT ON whole_"+table.Name+to)

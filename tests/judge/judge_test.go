@@ -23,6 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -128,17 +129,14 @@ func TestModes(t *testing.T) {
 	ours := openOurs(t)
 	setup(ctx, t, ours, corner.NewTable().Statements())
 	for query, want := range map[string]string{pushed: "cop[scree]", plain: "root"} {
-		rows, err := ours.conn.QueryContext(ctx, "EXPLAIN "+fmt.Sprintf(query, "HEX(c_bi)"))
-		require.NoError(t, err)
 		task := ""
-		for rows.Next() {
+		for scan := range sqltest.Each(t, ours.conn, "EXPLAIN "+fmt.Sprintf(query, "HEX(c_bi)")) {
 			var id, est, where, object, info string
-			require.NoError(t, rows.Scan(&id, &est, &where, &object, &info))
+			scan(&id, &est, &where, &object, &info)
 			if strings.Contains(info, "hex(") {
 				task = where
 			}
 		}
-		require.NoError(t, rows.Err())
 		require.Equal(t, want, task, query)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -215,8 +216,8 @@ func (c *client) outcome(rows *sql.Rows, err error) string {
 	if err == nil {
 		defer rows.Close()
 		for more := true; more; more = rows.NextResultSet() {
-			if names, _ := rows.Columns(); len(names) > 0 { // rows.Err has the error
-				sets = append(sets, c.resultSet(rows, len(names)))
+			if set, _ := sqltest.ReadSet(rows); len(set.Names) > 0 { // rows.Err has the error
+				sets = append(sets, "["+strings.ReplaceAll(strings.Join(set.Lines("|", "NULL"), " "), "\n", " ")+"]")
 			}
 		}
 		err = rows.Err()
@@ -229,25 +230,6 @@ func (c *client) outcome(rows *sql.Rows, err error) string {
 		return "ok"
 	}
 	return strings.Join(sets, " ")
-}
-
-func (c *client) resultSet(rows *sql.Rows, width int) string {
-	values, into := make([]sql.NullString, width), make([]any, width)
-	for i := range into {
-		into[i] = &values[i]
-	}
-	var lines []string
-	for rows.Next() {
-		require.NoError(c.t, rows.Scan(into...))
-		cells := make([]string, width)
-		for i, v := range values {
-			if cells[i] = strings.ReplaceAll(v.String, "\n", " "); !v.Valid {
-				cells[i] = "NULL"
-			}
-		}
-		lines = append(lines, strings.Join(cells, "|"))
-	}
-	return "[" + strings.Join(lines, " ") + "]"
 }
 
 // runScripts runs each entry's lines in a session of their own: "do" must succeed, and "check" is compared. So are the

@@ -93,6 +93,8 @@ var knownOfVariables = []knownOutcome{
 var exemptVariables = map[string]string{
 	"Scree refuses every other value":                 `offline_mode sql_auto_is_null tidb_enable_foreign_key`,
 	"it would lock the test's connections out":        `require_secure_transport`,
+	"it changes only logins; see tests/process":       `scree_auto_tls`,
+	"scripts.txt has the statements that it changes":  `sql_quote_show_create`,
 	"statements.txt runs every statement with it":     `super_read_only tidb_super_read_only`,
 	"the suites of tests/sql have its other value":    `scree_compatibility`,
 	"it needs a replica, and cannot be set back":      `gtid_purged`,

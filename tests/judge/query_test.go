@@ -2,7 +2,6 @@ package judge
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"flag"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/tests/lib/sqlgen"
 	"github.com/scree-db/scree/tests/lib/sqlgen/randomschema"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 var queries = flag.Int("queries", 3000, "how many whole queries TestQueries draws")
@@ -119,35 +119,20 @@ func resultOf(ctx context.Context, t *testing.T, s *server, query string, ordere
 }
 
 func linesOf(ctx context.Context, s *server, query string) (lines []string, err error) {
-	rows, err := s.conn.QueryContext(ctx, query)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	types, err := rows.ColumnTypes()
-	if err != nil {
-		return nil, err
-	}
+	r, err := sqltest.Read(s.conn.QueryContext(ctx, query))
 	// A known difference: MySQL shows the scale of the branch that was taken, and Scree the largest of all branches.
 	mixedScales := strings.Contains(query, "CASE ") || strings.Contains(query, "COALESCE(")
-	cells, into := make([]sql.NullString, len(types)), make([]any, len(types))
-	for i := range cells {
-		into[i] = &cells[i]
-	}
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return nil, err
-		}
+	for _, cells := range r.Rows {
 		var line strings.Builder
 		for i, c := range cells {
-			if mixedScales && types[i].DatabaseTypeName() == "DECIMAL" && strings.Contains(c.String, ".") {
+			if mixedScales && r.Types[i].DatabaseTypeName() == "DECIMAL" && strings.Contains(c.String, ".") {
 				c.String = strings.TrimSuffix(strings.TrimRight(c.String, "0"), ".")
 			}
 			line.WriteString(cell{!c.Valid, c.String}.String() + " ")
 		}
 		lines = append(lines, line.String())
 	}
-	return lines, rows.Err()
+	return lines, err
 }
 
 // firstDifferent is the first row of a that b has not at its place.

@@ -13,6 +13,8 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // resolutionFile has statements whose names are easy to resolve wrongly, with the oracle's answers. Its lines are:
@@ -79,31 +81,11 @@ func outcome(t *testing.T, conn *sql.Conn, text string) string {
 }
 
 // textRows runs a statement, and returns its rows with | between the values.
-func textRows(ctx context.Context, conn *sql.Conn, text string) (out []string, _ error) {
+func textRows(ctx context.Context, conn *sql.Conn, text string) ([]string, error) {
 	rows, err := conn.QueryContext(ctx, text)
 	if err != nil {
 		return nil, err
 	}
-	defer rows.Close()
-	columns, err := rows.Columns()
-	if err != nil {
-		return nil, err
-	}
-	values, pointers := make([]sql.NullString, len(columns)), make([]any, len(columns))
-	for i := range values {
-		pointers[i] = &values[i]
-	}
-	for rows.Next() {
-		if err := rows.Scan(pointers...); err != nil {
-			return nil, err
-		}
-		texts := make([]string, len(values))
-		for i, v := range values {
-			if texts[i] = v.String; !v.Valid {
-				texts[i] = "NULL"
-			}
-		}
-		out = append(out, strings.Join(texts, "|"))
-	}
-	return out, errors.Join(rows.Err(), rows.Close())
+	r, err := sqltest.ReadSet(rows)
+	return r.Lines("|", "NULL"), errors.Join(err, rows.Close())
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/scree-db/scree/tests/lib/launch"
 	"github.com/scree-db/scree/tests/lib/ports"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 var (
@@ -94,17 +95,13 @@ func startCluster(t *testing.T) *cluster {
 
 func (c *cluster) exec(t *testing.T, statements ...string) {
 	t.Helper()
-	for _, s := range statements {
-		_, err := c.gateways[0].Exec(s)
-		require.NoError(t, err, s)
-	}
+	sqltest.Exec(t, c.gateways[0], statements...)
 }
 
 // value returns the single value of a query at the second gateway.
-func (c *cluster) value(t *testing.T, query string) (v string) {
+func (c *cluster) value(t *testing.T, query string) string {
 	t.Helper()
-	require.NoError(t, c.gateways[1].QueryRow(query).Scan(&v), query)
-	return v
+	return sqltest.Value[string](t, c.gateways[1], query)
 }
 
 // words splits a command line. It replaces HOST, PORT, USER and PASSWORD, and DSN with the connection in percona-toolkit's format.

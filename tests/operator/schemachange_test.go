@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // pt-online-schema-change copies tables with a simple and a composite key in chunks, and loses no write.
@@ -72,18 +73,14 @@ func (c *cluster) testCutOver(t *testing.T) {
 
 func (c *cluster) cutOver(t *testing.T, f *follower) {
 	connect := func() (*sql.Conn, func(string)) {
-		conn, err := c.gateways[0].Conn(t.Context())
-		require.NoError(t, err)
-		t.Cleanup(func() { require.NoError(t, conn.Close()) })
+		conn := sqltest.Connect(t, c.gateways[0])
 		return conn, func(statement string) {
-			_, err := conn.ExecContext(t.Context(), statement)
-			require.NoError(t, err, statement)
+			sqltest.Exec(t, conn, statement)
 		}
 	}
 	_, locker := connect()
 	renamer, _ := connect()
-	var id int64
-	require.NoError(t, renamer.QueryRowContext(t.Context(), "SELECT CONNECTION_ID()").Scan(&id))
+	id := sqltest.Value[int64](t, renamer, "SELECT CONNECTION_ID()")
 	await := func(query string) {
 		require.Eventually(t, func() bool { return c.gateways[0].QueryRow(query, id).Scan(new(int64)) == nil },
 			launch.Patience, pollInterval, query)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // groupRows is the number of rows with the same value in the column g, which begins the composite primary key.
@@ -105,17 +107,13 @@ func (c *cluster) besideWriters(t *testing.T, table string, change func()) {
 			}
 		}
 	}
-	rows, err := c.gateways[1].Query("SELECT id, v FROM " + table + " WHERE added IS NULL AND at = '2020-07-01'")
-	require.NoError(t, err)
-	defer rows.Close()
-	for rows.Next() {
+	for scan := range sqltest.Each(t, c.gateways[1], "SELECT id, v FROM "+table+" WHERE added IS NULL AND at = '2020-07-01'") {
 		var id, v int
-		require.NoError(t, rows.Scan(&id, &v))
+		scan(&id, &v)
 		if expected, ok := want[id]; !ok || v != expected {
 			t.Fatalf("row %d has v = %d: want %d, and to exist: %t", id, v, expected, ok)
 		}
 		delete(want, id)
 	}
-	require.NoError(t, rows.Err())
 	require.Zero(t, len(want), "missing rows")
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // explain returns the DAG requests of a query as the gateway prints them.
@@ -133,13 +134,8 @@ func (c *cluster) explainAfter(t *testing.T, query string, statements ...string)
 	defer func() { // no other test may get the session
 		require.ErrorIs(t, conn.Raw(func(any) error { return driver.ErrBadConn }), driver.ErrBadConn)
 	}()
-	for _, statement := range statements {
-		_, err := conn.ExecContext(t.Context(), statement)
-		require.NoError(t, err, statement)
-	}
-	var request string
-	require.NoError(t, conn.QueryRowContext(t.Context(), "EXPLAIN FORMAT='dag' "+query).Scan(&request))
-	return request
+	sqltest.Exec(t, conn, statements...)
+	return sqltest.Value[string](t, conn, "EXPLAIN FORMAT='dag' "+query)
 }
 
 // A request that the gateway completes at run time is refused, because it would return other rows.
@@ -170,8 +166,7 @@ func (c *cluster) testHistoricalDocuments(t *testing.T) {
 	const query = "SELECT city FROM towns"
 	txn, err := c.sql.Begin()
 	require.NoError(t, err)
-	var ts uint64
-	require.NoError(t, txn.QueryRow("SELECT @@tidb_current_ts FROM towns LIMIT 1").Scan(&ts))
+	ts := sqltest.Value[uint64](t, txn, "SELECT @@tidb_current_ts FROM towns LIMIT 1")
 	require.NoError(t, txn.Rollback())
 	want := c.sqlRows(t, query+" ORDER BY id")
 	c.Exec("UPDATE towns SET city = 'Łódź'")

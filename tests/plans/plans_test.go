@@ -30,6 +30,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/planclient"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -123,17 +124,9 @@ func (c *cluster) requireRows(t *testing.T, want []string, plan string) {
 	require.Equal(t, want, got, plan)
 }
 
-func (c *cluster) sqlRows(t *testing.T, query string) (out []string) {
-	rows, err := c.sql.QueryContext(t.Context(), query)
-	require.NoError(t, err, query)
-	defer func() { require.NoError(t, rows.Close()) }()
-	for rows.Next() {
-		var row string
-		require.NoError(t, rows.Scan(&row))
-		out = append(out, row)
-	}
-	require.NoError(t, rows.Err())
-	return out
+func (c *cluster) sqlRows(t *testing.T, query string) []string {
+	t.Helper()
+	return sqltest.Column[string](t, c.sql, query)
 }
 
 type order struct {

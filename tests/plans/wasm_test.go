@@ -23,6 +23,7 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 func languageWasm(module []byte) string {
@@ -114,18 +115,14 @@ func (c *cluster) testWasmSQL(t *testing.T) {
 	require.Equal(t, []string{"5"}, c.sqlRows(t, "SELECT score(e) FROM sizes"))
 	require.Equal(t, []string{"34 8"}, c.sqlRows(t, "SELECT CONCAT_WS(' ', bonus(0x10), bonus(b'11'))"))
 	require.Equal(t, []string{"4"}, c.sqlRows(t, "SELECT COERCIBILITY(proto_string(city, 1)) FROM orders WHERE id = -1"))
-	rows, err := c.sql.QueryContext(t.Context(), "EXPLAIN SELECT weighted_mean(amount, 1) FROM orders WHERE score(id) > 5")
-	require.NoError(t, err)
-	defer func() { require.NoError(t, rows.Close()) }()
 	var pushed string
-	for rows.Next() {
+	for scan := range sqltest.Each(t, c.sql, "EXPLAIN SELECT weighted_mean(amount, 1) FROM orders WHERE score(id) > 5") {
 		var task, info string
-		require.NoError(t, rows.Scan(new(any), new(any), &task, new(any), &info))
+		scan(new(any), new(any), &task, new(any), &info)
 		if strings.HasPrefix(task, "cop") {
 			pushed += info
 		}
 	}
-	require.NoError(t, rows.Err())
 	require.Contains(t, pushed, "test.weighted_mean(")
 	require.Contains(t, pushed, "test.score(orders.id)")
 }
@@ -256,8 +253,7 @@ func (c *cluster) testHostileModules(t *testing.T) {
 	}
 	require.Equal(t, []string{"36000000"}, c.sqlRows(t, "SELECT SUM(score(id)) FROM small"))
 	for _, id := range running {
-		_, err := c.sql.ExecContext(t.Context(), "KILL QUERY "+id)
-		require.NoError(t, err)
+		sqltest.Exec(t, c.sql, "KILL QUERY "+id)
 		require.ErrorContains(t, <-failures, "1317")
 	}
 }
@@ -266,7 +262,7 @@ func (c *cluster) testWasmCopies(t *testing.T, module []byte) {
 	var text string
 	require.NoError(t, c.sql.QueryRowContext(t.Context(), "SHOW CREATE FUNCTION weighted_mean").
 		Scan(new(any), new(any), &text, new(any), new(any), new(any)))
-	require.True(t, strings.HasSuffix(text, "LANGUAGE WASM\nAS '"+base64.StdEncoding.EncodeToString(module)+"'"))
+	require.True(t, strings.HasSuffix(text, "LANGUAGE WASM\nAS '"+base64.StdEncoding.EncodeToString(module)+"' */"))
 	constant := wasmtest.Assemble(wasmtest.WithRows(append(wasmtest.Const(20), 0x0f)), 0, 0, 0, 0, 0, 0, 0, 0, 40, 8, 42)
 	isStored := func() bool {
 		ts, err := c.client.TS(t.Context())
@@ -276,7 +272,7 @@ func (c *cluster) testWasmCopies(t *testing.T, module []byte) {
 		return stored != nil
 	}
 	dir := objectstoretest.Start(t).URL("bucket/lib")
-	c.Exec("CREATE DATABASE lib", strings.Replace(text, "`weighted_mean`", "lib.weighted_mean", 1),
+	c.Exec("CREATE DATABASE lib", strings.Replace(text, "AGGREGATE FUNCTION ", "AGGREGATE FUNCTION lib.", 1),
 		"CREATE FUNCTION lib.a() RETURNS INT"+languageWasm(constant), "CREATE FUNCTION lib.b() RETURNS INT"+languageWasm(constant),
 		fmt.Sprintf("BACKUP DATABASE lib TO '%s'", dir), "DROP FUNCTION lib.a")
 	require.True(t, isStored())

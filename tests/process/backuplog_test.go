@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // restorePoint is a point in time and the checksum of the tables at that time.
@@ -127,13 +128,11 @@ func randomRestorePoints(t *testing.T, db *sql.DB, from, to time.Time, n int64) 
 	rng := rand.New(rand.NewPCG(uint64(seed), 0))
 	conn, err := db.Conn(t.Context())
 	require.NoError(t, err)
-	_, err = conn.ExecContext(t.Context(), "SET time_zone = '+00:00'")
-	require.NoError(t, err)
+	mustExec(t, conn, "SET time_zone = '+00:00'")
 	for range n {
 		at := from.Add(time.Duration(rng.Int64N(to.Sub(from).Milliseconds()+1)) * time.Millisecond)
 		m := restorePoint{at: at.Format("2006-01-02 15:04:05.000")}
-		_, err := conn.ExecContext(t.Context(), "SET tidb_snapshot = '"+m.at+"'")
-		require.NoError(t, err)
+		mustExec(t, conn, "SET tidb_snapshot = '"+m.at+"'")
 		require.NoError(t, conn.QueryRowContext(t.Context(), checksumQuery).Scan(&m.want))
 		points = append(points, m)
 	}
@@ -142,8 +141,4 @@ func randomRestorePoints(t *testing.T, db *sql.DB, from, to time.Time, n int64) 
 	return points
 }
 
-func queryString(t *testing.T, db *sql.DB, query string) (answer string) {
-	t.Helper()
-	require.NoError(t, db.QueryRow(query).Scan(&answer), query)
-	return answer
-}
+var queryString = sqltest.Value[string]

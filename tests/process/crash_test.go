@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // The load of the crash test: each connection inserts statements of a few rows, one transaction each, and the rows are
@@ -103,15 +105,14 @@ func checkLoaded(t *testing.T, db *sql.DB, acked *[connections]int) {
 	t.Helper()
 	for c := range connections {
 		complete := map[int]bool{}
-		rows, err := db.Query("SELECT stmt, COUNT(*), COUNT(DISTINCT part), MIN(LENGTH(pad)) FROM t IGNORE INDEX (conn, stmt) WHERE conn = ? GROUP BY stmt", c)
-		require.NoError(t, err)
-		for rows.Next() {
+		const query = "SELECT stmt, COUNT(*), COUNT(DISTINCT part), MIN(LENGTH(pad)) FROM t IGNORE INDEX (conn, stmt) " +
+			"WHERE conn = ? GROUP BY stmt"
+		for scan := range sqltest.Each(t, db, query, c) {
 			var stmt, count, parts, pad int
-			require.NoError(t, rows.Scan(&stmt, &count, &parts, &pad))
+			scan(&stmt, &count, &parts, &pad)
 			require.Equal(t, []int{rowsPerStatement, rowsPerStatement, 1500}, []int{count, parts, pad}, "connection %d, statement %d", c, stmt)
 			complete[stmt] = true
 		}
-		require.NoError(t, rows.Err())
 		for stmt := range acked[c] {
 			require.True(t, complete[stmt], "statement %d of connection %d was acknowledged and is gone", stmt, c)
 		}

@@ -14,8 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // disk is a small file system of a test's own. A nil one has no faults.
@@ -154,9 +155,7 @@ func TestFullDisk(t *testing.T) {
 		_, err := db.Exec("INSERT INTO small VALUES (4, 4)")
 		return err == nil
 	}, patience, 100*time.Millisecond)
-	var ids string
-	require.NoError(t, db.QueryRow("SELECT GROUP_CONCAT(id ORDER BY id) FROM small").Scan(&ids))
-	require.Equal(t, "3,4", ids)
+	require.Equal(t, "3,4", sqltest.Value[string](t, db, "SELECT GROUP_CONCAT(id ORDER BY id) FROM small"))
 	require.Equal(t, 0, p.stop(t))
 }
 
@@ -182,7 +181,5 @@ func insertLarge(db *sql.DB, id int) error {
 
 func requireDiskFull(t *testing.T, err error) {
 	t.Helper()
-	var refused *mysql.MySQLError
-	require.ErrorAs(t, err, &refused)
-	require.EqualValues(t, 1021, refused.Number, refused.Message)
+	sqltest.RequireCode(t, 1021, err)
 }

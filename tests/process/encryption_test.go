@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // encryptedConfig generates a master key and writes a configuration file that uses it. The configuration has small regions, a low
@@ -84,8 +86,7 @@ func TestEncryptionHidesData(t *testing.T) {
 			killed := findSecrets(t, dir)
 
 			p = start(t, dir, flags...)
-			var n int
-			require.NoError(t, p.open(t).QueryRow("SELECT COUNT(*) FROM kestrels WHERE plumages LIKE 'merlin42%'").Scan(&n))
+			n := sqltest.Value[int](t, p.open(t), "SELECT COUNT(*) FROM kestrels WHERE plumages LIKE 'merlin42%'")
 			require.Equal(t, secretRows, n)
 			const logged = "SELECT COUNT(*) FROM information_schema.slow_query WHERE query LIKE '%kestrels%'"
 			require.NoError(t, p.open(t).QueryRow(logged).Scan(&n))
@@ -130,14 +131,7 @@ func loadSecrets(t *testing.T, p *process) {
 		mustExec(t, db, "INSERT INTO kestrels VALUES "+strings.Join(values, ","))
 	}
 	require.Eventually(t, func() bool {
-		rows, err := db.Query("SHOW TABLE kestrels REGIONS")
-		require.NoError(t, err)
-		n := 0
-		for rows.Next() {
-			n++
-		}
-		require.NoError(t, rows.Close())
-		return n > 2
+		return len(sqltest.Query(t, db, "SHOW TABLE kestrels REGIONS").Rows) > 2
 	}, patience, 50*time.Millisecond)
 }
 
@@ -166,9 +160,7 @@ func TestSwitchEncryption(t *testing.T) {
 	dir, offset := t.TempDir(), freeOffset(t)
 	check := func(p *process) {
 		t.Helper()
-		var n int
-		require.NoError(t, p.open(t).QueryRow("SELECT COUNT(*) FROM kestrels WHERE plumages LIKE 'merlin42%'").Scan(&n))
-		require.Equal(t, secretRows, n)
+		require.Equal(t, secretRows, sqltest.Value[int](t, p.open(t), "SELECT COUNT(*) FROM kestrels WHERE plumages LIKE 'merlin42%'"))
 	}
 	p := start(t, dir, "--port-offset", offset, "--config", encryptedConfig(t, "plaintext"))
 	loadSecrets(t, p)

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,8 +17,9 @@ import (
 )
 
 // examplePrelude defines the programs of the manual's examples. It adds the test cluster's addresses to scree, and shortens the
-// benchmarks. go runs inside the module, and with the flags of other tests, whose build cache it shares.
+// benchmarks. go gets the flags of other tests, to share their build cache, and needs no checksum database.
 const examplePrelude = `set -e -o pipefail
+export CGO_ENABLED=0 GOSUMDB=off GOFLAGS="-trimpath -gcflags=all=-dwarf=false -ldflags=-s"
 scree() {
 	case "$1 $2" in
 	"backup verify") "$SCREE" "$@" ;;
@@ -26,17 +28,6 @@ scree() {
 	"bench point" | "bench bank") "$SCREE" "$@" --port "$PORT" --time 200ms --warmup 0s ;;
 	*) "$SCREE" "$@" --port "$PORT" ;;
 	esac
-}
-go() {
-	local args=() arg
-	for arg; do
-		case $arg in
-		run) args+=(run -trimpath "-ldflags=-s -w") ;;
-		*.go | *.wasm) args+=("$PWD/$arg") ;;
-		*) args+=("$arg") ;;
-		esac
-	done
-	CGO_ENABLED=0 command go -C "$PACKAGE" "${args[@]}"
 }
 python() { "$PYTHON" "$@"; }
 mariadb() { command mariadb --no-defaults "$@"; }
@@ -83,6 +74,8 @@ func runExamples(t *testing.T, p *process, name, mysqlPort string) {
 	if startsInMySQL(name) {
 		database = "test"
 	}
+	var files string
+	require.NoError(t, mariadbtest.Connect(t, p.mysql).QueryRow("SELECT IFNULL(@@secure_file_priv, '')").Scan(&files))
 	addresses := strings.NewReplacer("127.0.0.1:2379", p.pd, "127.0.0.1:20160", p.store,
 		"4000", port, mysqlHost, "127.0.0.1", "3306", mysqlPort)
 	for _, block := range exampleBlock.FindAllStringSubmatch(readPage(t, name), -1) {
@@ -97,7 +90,8 @@ func runExamples(t *testing.T, p *process, name, mysqlPort string) {
 			continue
 		}
 		shell := exec.CommandContext(t.Context(), "bash", "-c", examplePrelude+script)
-		shell.Dir, shell.Env = dir, append(os.Environ(), "SCREE="+launch.Scree(t), "PD="+p.pd, "PORT="+port, "PACKAGE="+pkg,
+		shell.Dir, shell.Env = dir, append(os.Environ(), "SCREE="+launch.Scree(t), "PD="+p.pd, "PORT="+port,
+			"SCREE_SOURCE="+filepath.Join(pkg, "../.."), "FILES="+files,
 			"PYTHON="+filepath.Join(pkg, pyarrowPython), "PATH="+filepath.Join(pkg, duckDBDirectory)+":"+os.Getenv("PATH"))
 		out, err := shell.CombinedOutput()
 		require.NoError(t, err, "%s\n%.2000s", script, out)
@@ -105,15 +99,16 @@ func runExamples(t *testing.T, p *process, name, mysqlPort string) {
 	}
 }
 
-// examplePages lists the guides and operating pages that use MySQL's port, or those that do not. The page of plug-ins has a test
-// of its own.
+// examplePages lists the guides and operating pages that use MySQL's port, or those that do not. The pages of plug-ins and of the
+// standby have tests of their own.
 func examplePages(t *testing.T, withMySQL bool) (names []string) {
 	for _, section := range []string{"guides", "operating"} {
 		files, err := os.ReadDir(filepath.Join("../../docs", section))
 		require.NoError(t, err)
 		for _, file := range files {
 			name := section + "/" + file.Name()
-			if name != pluginsPage && name != dagPage && name != benchPage && strings.Contains(readPage(t, name), "3306") == withMySQL {
+			if !slices.Contains([]string{pluginsPage, standbyPage, dagPage, benchPage}, name) &&
+				strings.Contains(readPage(t, name), "3306") == withMySQL {
 				names = append(names, name)
 			}
 		}
@@ -125,7 +120,7 @@ func examplePages(t *testing.T, withMySQL bool) (names []string) {
 // The examples of the guides and of the operating pages succeed, and print what the pages show.
 func TestManualExamples(t *testing.T) {
 	parallel(t, light, 5)
-	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
+	p := start(t, t.TempDir(), "--port-offset", freeOffset(t), "--secure-file-priv", t.TempDir())
 	cluster := mariadbtest.Connect(t, p.mysql)
 	for _, name := range examplePages(t, false) {
 		t.Run(name, func(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
@@ -112,12 +113,8 @@ func startFaultLoad(t *testing.T, nodes []*sql.DB, victim int) *faultLoad {
 // script returns a function that runs statements, in which # stands for a new number.
 func (l *faultLoad) script(statements string) func(*sql.Conn) error {
 	return func(c *sql.Conn) error {
-		for s := range strings.SplitSeq(strings.ReplaceAll(statements, "#", fmt.Sprint(l.events.Add(1))), "; ") {
-			if _, err := c.ExecContext(l.ctx, s); err != nil {
-				return err
-			}
-		}
-		return nil
+		numbered := strings.ReplaceAll(statements, "#", fmt.Sprint(l.events.Add(1)))
+		return sqlclient.Exec(l.ctx, c, strings.Split(numbered, "; ")...)
 	}
 }
 

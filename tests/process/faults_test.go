@@ -17,6 +17,7 @@ import (
 
 	"github.com/scree-db/scree/tests/lib/launch"
 	"github.com/scree-db/scree/tests/lib/leaks"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // faultCluster is a placement driver, three stores and a gateway, each a process of its own, behind relays.
@@ -321,15 +322,9 @@ func (l *writeLoad) stop() {
 func (l *writeLoad) check(t *testing.T, db *sql.DB) {
 	t.Helper()
 	there := map[int]bool{}
-	rows, err := db.Query("SELECT id FROM w")
-	require.NoError(t, err)
-	defer rows.Close()
-	for rows.Next() {
-		var id int
-		require.NoError(t, rows.Scan(&id))
+	for _, id := range sqltest.Column[int](t, db, "SELECT id FROM w") {
 		there[id] = true
 	}
-	require.NoError(t, rows.Err())
 	total := 0
 	for w := range l.writers {
 		for n, outcome := range l.writers[w].outcomes {

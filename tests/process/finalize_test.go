@@ -38,6 +38,9 @@ func (u *upgrade) requireGated() {
 	if u.version < feature.SpatialOperations.Version() {
 		gated = append(gated, "SELECT ST_Union(POINT(1, 1), POINT(2, 2))")
 	}
+	if u.version < feature.AutoTLS.Version() {
+		gated = append(gated, "SET GLOBAL scree_auto_tls = ON")
+	}
 	for _, text := range gated {
 		_, err := u.gateways[0].open(u.t).Exec(text)
 		require.ErrorContains(u.t, err, "Error 1235")
@@ -81,6 +84,11 @@ func (u *upgrade) finalize() {
 	u.finalized = true
 	mustExec(u.t, u.gateways[1].open(u.t), newSyntax, "CALL new_syntax()")
 	u.requireRangeLocks()
+	if u.version < feature.AutoTLS.Version() && !u.first { // the gateways of the first release leave no trace
+		requireTLSOffered(u.t, false, u.gateways[0], u.gateways[1])
+		mustExec(u.t, u.gateways[0].open(u.t), "SET GLOBAL scree_auto_tls = ON")
+		requireTLSOffered(u.t, true, u.gateways[0], u.gateways[1])
+	}
 	if !u.pending {
 		u.replaceGateway(u.old, 0)
 		u.replace(u.old, &u.pd, "pd", 0)
@@ -107,10 +115,7 @@ func (u *upgrade) requireRangeLocks() {
 			_, err := conn.ExecContext(u.t.Context(), "ROLLBACK")
 			require.NoError(u.t, errors.Join(err, conn.Close()))
 		}()
-		for _, text := range []string{"SET scree_range_locks = ON", "BEGIN"} {
-			_, err := conn.ExecContext(u.t.Context(), text)
-			require.NoError(u.t, err, text)
-		}
+		mustExec(u.t, conn, "SET scree_range_locks = ON", "BEGIN")
 		if _, err = conn.ExecContext(u.t.Context(), "SELECT * FROM account WHERE id > 2 FOR UPDATE NOWAIT"); i == 0 {
 			require.NoError(u.t, err)
 		} else {

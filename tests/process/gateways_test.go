@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/leaks"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // gatewayPair is a cluster with two gateways.
@@ -48,11 +49,7 @@ func connect(t *testing.T, p *process) *sql.Conn {
 	return conn
 }
 
-func askInt(t *testing.T, conn *sql.Conn, query string, args ...any) (n int64) {
-	t.Helper()
-	require.NoError(t, conn.QueryRowContext(context.Background(), query, args...).Scan(&n), query)
-	return n
-}
+var askInt = sqltest.Value[int64]
 
 // Two gateways are one MySQL server to their clients: for user-level locks, which are freed when their gateway is killed, for KILL,
 // and for global variables, which outlive all processes.
@@ -72,12 +69,10 @@ func TestGateways(t *testing.T) {
 	}()
 	running := "SELECT COUNT(*) FROM information_schema.cluster_processlist WHERE id = ? AND info LIKE 'DO SLEEP%'"
 	require.Eventually(t, func() bool { return askInt(t, b, running, id) == 1 }, patience, time.Millisecond)
-	_, err := b.ExecContext(t.Context(), fmt.Sprint("KILL QUERY ", id))
-	require.NoError(t, err)
+	mustExec(t, b, fmt.Sprint("KILL QUERY ", id))
 	require.ErrorContains(t, <-killed, "interrupted")
 
-	_, err = a.ExecContext(t.Context(), "SET GLOBAL wait_timeout = 4321")
-	require.NoError(t, err)
+	mustExec(t, a, "SET GLOBAL wait_timeout = 4321")
 	require.Eventually(t, func() bool { return askInt(t, connect(t, pair.second), "SELECT @@wait_timeout") == 4321 }, patience, time.Millisecond)
 
 	pair.first.kill(t)
@@ -102,8 +97,7 @@ func TestGatewaysCloseConnections(t *testing.T) {
 
 	holder, err := second.Begin()
 	require.NoError(t, err)
-	var id int64
-	require.NoError(t, holder.QueryRow("SELECT CONNECTION_ID() FROM t WHERE id = 1 FOR UPDATE").Scan(&id))
+	id := sqltest.Value[int64](t, holder, "SELECT CONNECTION_ID() FROM t WHERE id = 1 FOR UPDATE")
 	updated := make(chan error, 1)
 	go func() { updated <- execOnce(first, "UPDATE t SET v = 1 WHERE id = 1") }()
 	watcher, err := first.Conn(t.Context())

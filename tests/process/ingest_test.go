@@ -7,10 +7,13 @@ import (
 	"math/rand"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // batchRows is large enough for the stores to ingest a batch as an SST file.
@@ -81,16 +84,13 @@ func insertUntilKilled(t *testing.T, p *process, db *sql.DB, acked, more int) in
 }
 
 func checkBatches(t *testing.T, db *sql.DB, acked int) {
-	rows, err := db.Query("SELECT batch, COUNT(*), COUNT(DISTINCT pad) FROM t GROUP BY batch")
-	require.NoError(t, err)
 	found := map[int]bool{}
-	for rows.Next() {
+	for scan := range sqltest.Each(t, db, "SELECT batch, COUNT(*), COUNT(DISTINCT pad) FROM t GROUP BY batch") {
 		var batch, n, texts int
-		require.NoError(t, rows.Scan(&batch, &n, &texts))
+		scan(&batch, &n, &texts)
 		require.Equal(t, []int{batchRows, batchRows}, []int{n, texts}, "batch %d", batch)
 		found[batch] = true
 	}
-	require.NoError(t, rows.Err())
 	for b := range acked {
 		require.True(t, found[b], "batch %d was acknowledged", b)
 	}
@@ -117,23 +117,13 @@ func killIndexBuild(t *testing.T, p *process, db *sql.DB, after time.Duration) {
 
 // jobState returns the state of the latest DDL job, or "" if there is none.
 func jobState(t *testing.T, db *sql.DB) string {
-	rows, err := db.Query("ADMIN SHOW DDL JOBS 1")
-	require.NoError(t, err)
-	defer rows.Close()
-	if !rows.Next() {
-		require.NoError(t, rows.Err())
+	jobs := sqltest.Query(t, db, "ADMIN SHOW DDL JOBS 1")
+	if len(jobs.Rows) == 0 {
 		return ""
 	}
-	columns, err := rows.Columns()
-	require.NoError(t, err)
-	cells, state := make([]any, len(columns)), ""
-	for i, name := range columns {
-		if cells[i] = new(any); name == "STATE" {
-			cells[i] = &state
-		}
-	}
-	require.NoError(t, rows.Scan(cells...))
-	return state
+	state := jobs.Rows[0][slices.Index(jobs.Names, "STATE")]
+	require.True(t, state.Valid)
+	return state.String
 }
 
 func checkIndexes(t *testing.T, db *sql.DB) {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // blockingStatements need the placement driver or the store. before runs while the cluster is still healthy.
@@ -64,9 +66,7 @@ func startBlockingCluster(t *testing.T) (db *sql.DB, pd, store *process) {
 	pd = startRole(t, "pd", filepath.Join(dir, "pd"), "--port-offset", offset)
 	store = startRole(t, "store", filepath.Join(dir, "store"), "--pd", pd.pd, "--port-offset", offset)
 	gateway := startRole(t, "gateway", filepath.Join(dir, "gateway"), "--pd", pd.pd, "--port-offset", offset)
-	db, err := sql.Open("mysql", "root@tcp("+gateway.mysql+")/test?multiStatements=true")
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, db.Close()) })
+	db = sqltest.Open(t, "root@tcp("+gateway.mysql+")/test?multiStatements=true")
 	mustExec(t, db, "CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, v INT)", "INSERT INTO t (v) VALUES (1), (2), (3), (4)",
 		"CREATE TABLE u1 (v INT)", "CREATE TABLE u2 (v INT)", "CREATE TABLE u3 (v INT)", "CREATE TABLE u4 (v INT)")
 	return db, pd, store
@@ -83,8 +83,7 @@ func killBlockedStatements(t *testing.T, db *sql.DB, hanging *process) {
 		require.NoError(t, err)
 		defer conns[i].Close()
 		require.NoError(t, conns[i].QueryRowContext(t.Context(), "SELECT CONNECTION_ID()").Scan(&ids[i]))
-		_, err = conns[i].ExecContext(t.Context(), w.before)
-		require.NoError(t, err, w.before)
+		mustExec(t, conns[i], w.before)
 	}
 	require.NoError(t, hanging.Signal(syscall.SIGSTOP))
 	defer func() { require.NoError(t, hanging.Signal(syscall.SIGCONT)) }()
@@ -100,8 +99,7 @@ func killBlockedStatements(t *testing.T, db *sql.DB, hanging *process) {
 			err := killer.QueryRowContext(t.Context(), query, ids[i]).Scan(&running)
 			return err == nil && running == 1 || len(ended) > 0
 		}, patience, time.Millisecond, w.text)
-		_, err := killer.ExecContext(t.Context(), fmt.Sprint("KILL QUERY ", ids[i]))
-		require.NoError(t, err)
+		mustExec(t, killer, fmt.Sprint("KILL QUERY ", ids[i]))
 		select {
 		case err := <-ended:
 			t.Log(w.text, "=>", err)

@@ -158,11 +158,9 @@ func TestFirstPlacementDriverStops(t *testing.T) {
 	require.Equal(t, int64(0), askInt(t, b, "SELECT GET_LOCK('before', 0)"))
 	require.Equal(t, int64(1), askInt(t, a, "SELECT GET_LOCK('after', 10)"))
 	require.Equal(t, int64(0), askInt(t, b, "SELECT GET_LOCK('after', 0)"))
-	_, err := a.ExecContext(t.Context(), "SET GLOBAL wait_timeout = 4321")
-	require.NoError(t, err)
+	mustExec(t, a, "SET GLOBAL wait_timeout = 4321")
 	require.Eventually(t, func() bool { return askInt(t, connect(t, second), "SELECT @@wait_timeout") == 4321 },
 		patience, 10*time.Millisecond)
-	_, err = b.ExecContext(t.Context(), "CREATE TABLE t (id INT PRIMARY KEY)")
-	require.NoError(t, err)
+	mustExec(t, b, "CREATE TABLE t (id INT PRIMARY KEY)")
 	require.Equal(t, int64(1), askInt(t, held, "SELECT RELEASE_LOCK('before')"))
 }

@@ -75,8 +75,7 @@ func requireAnswers(t *testing.T, db *sql.DB, queries int, statements ...string)
 	barrier, err := db.Conn(t.Context())
 	require.NoError(t, err)
 	defer barrier.Close()
-	_, err = barrier.ExecContext(t.Context(), "LOCK TABLES big WRITE")
-	require.NoError(t, err)
+	mustExec(t, barrier, "LOCK TABLES big WRITE")
 	var group errgroup.Group
 	for i := range queries {
 		group.Go(func() error {
@@ -96,8 +95,7 @@ func requireAnswers(t *testing.T, db *sql.DB, queries int, statements ...string)
 		var waiting int
 		return db.QueryRow(count).Scan(&waiting) == nil && waiting == queries
 	}, patience, 20*time.Millisecond)
-	_, err = barrier.ExecContext(t.Context(), "UNLOCK TABLES")
-	require.NoError(t, err)
+	mustExec(t, barrier, "UNLOCK TABLES")
 	require.NoError(t, group.Wait())
 }
 

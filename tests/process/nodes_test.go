@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/tests/lib/launch"
 	"github.com/scree-db/scree/tests/lib/ports"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // nodeCluster starts nodes on one port offset.
@@ -126,8 +127,7 @@ func TestNodes(t *testing.T) {
 		awaitReady(i)
 		insertAt(i)
 	}
-	var last int
-	require.NoError(t, nodes[0].open(t).QueryRow("SELECT MAX(id) FROM t").Scan(&last))
+	last := sqltest.Value[int](t, nodes[0].open(t), "SELECT MAX(id) FROM t")
 	require.Equal(t, rows, last, "planned stops skip no AUTO_INCREMENT values")
 	nodes[0].kill(t)
 	insertAt(1)
@@ -189,9 +189,7 @@ func TestNodeBesideSeparateRoles(t *testing.T) {
 	ctl(t, pd, "remove-store", store)
 	require.Len(t, ctl(t, pd, "members"), 1)
 	require.Equal(t, 0, node.wait(t), "a node whose store was removed exits by itself")
-	var v int
-	require.NoError(t, gateway.QueryRow("SELECT v FROM t").Scan(&v))
-	require.Equal(t, updates, v)
+	require.Equal(t, updates, sqltest.Value[int](t, gateway, "SELECT v FROM t"))
 }
 
 // startReaders repeats a query on several connections, until stop is called. The leading placement driver follows a node only from
@@ -335,8 +333,6 @@ func TestNodesFromBackup(t *testing.T) {
 	nodes := []*process{c.launch(2), c.launch(1), c.launch(0)}
 	c.await(nodes...)
 	for _, node := range nodes {
-		var v int
-		require.NoError(t, node.open(t).QueryRow("SELECT v FROM t").Scan(&v))
-		require.Equal(t, 7, v)
+		require.Equal(t, 7, sqltest.Value[int](t, node.open(t), "SELECT v FROM t"))
 	}
 }

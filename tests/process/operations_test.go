@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // operatedCluster has a placement driver, up to four stores and a gateway.
@@ -80,15 +82,11 @@ func (c *operatedCluster) awaitStatus(port int, path string, want int) {
 
 // values returns the values of a key in SHOW CONFIG, ordered by type and instance.
 func (c *operatedCluster) values(key string) (values []string) {
-	rows, err := c.db.Query("SHOW CONFIG WHERE name = ?", key)
-	require.NoError(c, err)
-	defer rows.Close()
-	for rows.Next() {
+	for scan := range sqltest.Each(c, c.db, "SHOW CONFIG WHERE name = ?", key) {
 		var instanceType, instance, name, value string
-		require.NoError(c, rows.Scan(&instanceType, &instance, &name, &value))
+		scan(&instanceType, &instance, &name, &value)
 		values = append(values, instanceType+"="+value)
 	}
-	require.NoError(c, rows.Err())
 	return values
 }
 

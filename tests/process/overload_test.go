@@ -23,6 +23,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/sqlclient"
 	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
@@ -276,12 +277,7 @@ func (r *overloadRun) disconnect(client int) {
 }
 
 func (r *overloadRun) transact(ctx context.Context, conn *sql.Conn, client int) error {
-	for _, statement := range r.load.transaction(client) {
-		if _, err := conn.ExecContext(ctx, statement); err != nil {
-			return err
-		}
-	}
-	return nil
+	return sqlclient.Exec(ctx, conn, r.load.transaction(client)...)
 }
 
 // report fails the test with the first error.

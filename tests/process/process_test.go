@@ -23,6 +23,7 @@ import (
 
 	"github.com/scree-db/scree/tests/lib/launch"
 	"github.com/scree-db/scree/tests/lib/ports"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 func TestMain(m *testing.M) {
@@ -130,14 +131,7 @@ func (p *process) open(t *testing.T) *sql.DB {
 	return db
 }
 
-// mustExec runs statements that must succeed.
-func mustExec(t *testing.T, db *sql.DB, statements ...string) {
-	t.Helper()
-	for _, s := range statements {
-		_, err := db.Exec(s)
-		require.NoError(t, err, s)
-	}
-}
+var mustExec = sqltest.Exec
 
 // scree runs the binary to its end.
 func scree(t *testing.T, args ...string) (stdout, stderr string, code int) {

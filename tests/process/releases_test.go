@@ -3,7 +3,6 @@ package process
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // buildRelease builds the binary of an earlier release from the git history. testdata/releases lists the release commits, oldest
@@ -218,7 +218,7 @@ func (u *upgrade) run() {
 func (u *upgrade) verify(gateway *process) {
 	db := gateway.open(u.t)
 	for _, query := range u.finalQueries {
-		requireRows(u.t, db, query)
+		sqltest.Query(u.t, db, query)
 	}
 	checkTables(u.t, db)
 }
@@ -230,8 +230,7 @@ func (u *upgrade) transfer() {
 		txn, err := g.open(u.t).Begin()
 		require.NoError(u.t, err)
 		for _, change := range []string{"v = v - 1 WHERE id = 1", "v = v + 1 WHERE id = 2"} {
-			_, err := txn.Exec("UPDATE account SET " + change)
-			require.NoError(u.t, err)
+			mustExec(u.t, txn, "UPDATE account SET "+change)
 		}
 		require.NoError(u.t, txn.Commit())
 		var sum int
@@ -311,7 +310,7 @@ func (u *upgrade) runWorkload(phase string) {
 			u.finalQueries = append(u.finalQueries, query)
 			for j, other := range u.gateways {
 				if u.isNew[j] || !u.first {
-					requireRows(u.t, other.open(u.t), query)
+					sqltest.Query(u.t, other.open(u.t), query)
 				}
 			}
 		}
@@ -344,8 +343,7 @@ func (u *upgrade) cancelBlockedDDL(db, other *sql.DB, number string) {
 	u.t.Helper()
 	txn, err := other.Begin()
 	require.NoError(u.t, err)
-	_, err = txn.Exec("UPDATE t" + number + " SET s = 'y' WHERE id = 1001")
-	require.NoError(u.t, err)
+	mustExec(u.t, txn, "UPDATE t"+number+" SET s = 'y' WHERE id = 1001")
 	ctx, cancel := context.WithCancel(u.t.Context())
 	ended := make(chan error, 1)
 	go func() {
@@ -368,28 +366,11 @@ func (u *upgrade) cancelBlockedDDL(db, other *sql.DB, number string) {
 	}, patience, tick)
 }
 
-func requireRows(t *testing.T, db *sql.DB, query string) {
-	t.Helper()
-	rows, err := db.Query(query)
-	require.NoError(t, err, query)
-	for rows.Next() {
-	}
-	require.NoError(t, errors.Join(rows.Err(), rows.Close()), query)
-}
-
 // checkTables compares the indexes of all tables with their rows.
 func checkTables(t *testing.T, db *sql.DB) {
 	t.Helper()
-	rows, err := db.Query("SELECT table_name FROM information_schema.tables " +
+	names := sqltest.Column[string](t, db, "SELECT table_name FROM information_schema.tables "+
 		"WHERE table_schema = 'test' AND table_type = 'BASE TABLE'")
-	require.NoError(t, err)
-	var names []string
-	for rows.Next() {
-		var name string
-		require.NoError(t, rows.Scan(&name))
-		names = append(names, name)
-	}
-	require.NoError(t, errors.Join(rows.Err(), rows.Close()))
 	require.NotEmpty(t, names)
 	mustExec(t, db, "ADMIN CHECK TABLE "+strings.Join(names, ", "))
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // shopSchema has tables whose row changes depend on each other: unique key values that move between rows, and cascading foreign
@@ -30,9 +31,7 @@ func TestMariaDBReplica(t *testing.T) {
 	p := start(t, dir, flags...)
 	db := p.open(t)
 	db.SetMaxOpenConns(1) // USE applies to one connection
-	for _, text := range strings.Split(shopSchema, ";") {
-		mustExec(t, db, text)
-	}
+	mustExec(t, db, strings.Split(shopSchema, ";")...)
 	host, port, _ := strings.Cut(p.mysql, ":")
 	mustExec(t, replica, fmt.Sprintf("CHANGE MASTER TO master_host = '%s', master_port = %s, master_user = 'root', "+
 		"master_connect_retry = 1, "+
@@ -48,8 +47,7 @@ func TestMariaDBReplica(t *testing.T) {
 
 	var file, position, rest string
 	require.NoError(t, db.QueryRow("SHOW MASTER STATUS").Scan(&file, &position, &rest, &rest, &rest))
-	var waited sql.NullInt64
-	require.NoError(t, replica.QueryRow(fmt.Sprintf("SELECT MASTER_POS_WAIT('%s', %s, 60)", file, position)).Scan(&waited))
+	waited := sqltest.Value[sql.NullInt64](t, replica, fmt.Sprintf("SELECT MASTER_POS_WAIT('%s', %s, 60)", file, position))
 	require.True(t, waited.Valid && waited.Int64 >= 0, "the replica has stopped or is lagging")
 	for _, query := range []string{
 		"SELECT id, name, about->>'$.n' FROM customer ORDER BY id",
@@ -86,19 +84,8 @@ func changeShop(t *testing.T, db *sql.DB, rnd *rand.Rand) {
 
 // queryRows returns the rows of a query, each formatted as a string.
 func queryRows(t *testing.T, db *sql.DB, query string) (out []string) {
-	rows, err := db.Query(query)
-	require.NoError(t, err, query)
-	defer rows.Close()
-	cols, err := rows.Columns()
-	require.NoError(t, err)
-	vals, refs := make([]sql.NullString, len(cols)), make([]any, len(cols))
-	for i := range vals {
-		refs[i] = &vals[i]
+	for _, row := range sqltest.Query(t, db, query).Rows {
+		out = append(out, fmt.Sprint(row))
 	}
-	for rows.Next() {
-		require.NoError(t, rows.Scan(refs...))
-		out = append(out, fmt.Sprint(vals))
-	}
-	require.NoError(t, rows.Err())
 	return out
 }

@@ -178,9 +178,7 @@ func followPeer(t *testing.T, cluster, peer *sql.DB, addr, name string) {
 }
 
 func openLedger(t *testing.T, db *sql.DB, name string) {
-	for _, text := range strings.Split(fmt.Sprintf(ledger, name), ";") {
-		mustExec(t, db, text)
-	}
+	mustExec(t, db, strings.Split(fmt.Sprintf(ledger, name), ";")...)
 	for id := range accounts {
 		mustExec(t, db, fmt.Sprintf("INSERT INTO %s.account VALUES (%d, 1000, NULL)", name, id))
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // TestGatewayStartsDuringRestore repeatedly starts a gateway during a restore, as a service manager would. The starts must not
@@ -56,14 +58,11 @@ func TestGatewayStartsDuringRestore(t *testing.T) {
 	for i := range 10 {
 		mustExec(t, db, fmt.Sprintf("CREATE TABLE fresh%d (id INT "+
 			"PRIMARY KEY, v VARCHAR(20)) PARTITION BY HASH (id) PARTITIONS 3", i))
-		var rows int
-		require.NoError(t, db.QueryRow(fmt.Sprintf("SELECT COUNT(*) FROM fresh%d", i)).Scan(&rows))
-		require.Zero(t, rows)
+		require.Zero(t, sqltest.Value[int](t, db, fmt.Sprintf("SELECT COUNT(*) FROM fresh%d", i)))
 		mustExec(t, db, fmt.Sprintf("DROP TABLE fresh%d", i))
 	}
 	for i := range backupTables {
-		var sum int
-		require.NoError(t, db.QueryRow(fmt.Sprintf("SELECT SUM(v) FROM t%d", i)).Scan(&sum))
+		sum := sqltest.Value[int](t, db, fmt.Sprintf("SELECT SUM(v) FROM t%d", i))
 		require.Equal(t, i*100, sum)
 	}
 }

@@ -58,19 +58,14 @@ func checkBlockedCommitYields(t *testing.T, db *sql.DB) {
 	mustExec(t, db, "SPLIT TABLE pair BY (2)")
 	holder, err := db.Begin()
 	require.NoError(t, err)
-	_, err = holder.Exec("UPDATE pair SET n = 1 WHERE id = 2")
-	require.NoError(t, err)
+	mustExec(t, holder, "UPDATE pair SET n = 1 WHERE id = 2")
 	optimistic, err := db.Conn(t.Context())
 	require.NoError(t, err)
 	defer optimistic.Close()
-	for _, statement := range []string{"BEGIN OPTIMISTIC", "UPDATE pair SET n = 2"} {
-		_, err = optimistic.ExecContext(t.Context(), statement)
-		require.NoError(t, err)
-	}
+	mustExec(t, optimistic, "BEGIN OPTIMISTIC", "UPDATE pair SET n = 2")
 	_, err = optimistic.ExecContext(t.Context(), "COMMIT")
 	require.ErrorContains(t, err, "9007")
-	_, err = holder.Exec("UPDATE pair SET n = 1 WHERE id = 1")
-	require.NoError(t, err)
+	mustExec(t, holder, "UPDATE pair SET n = 1 WHERE id = 1")
 	require.NoError(t, holder.Commit())
 }
 

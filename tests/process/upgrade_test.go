@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // TestUpgrade opens data directories that releases have left, killed while their last writes were in the log alone. Every
@@ -70,7 +71,7 @@ func TestUpgrade(t *testing.T) {
 			db = p.open(t)
 			mustExec(t, db, refused...)
 			require.Eventually(t, func() bool { return storeIdent(t, dir).ClusterVersion == feature.Latest() }, patience, tick)
-			require.Equal(t, 7, storeIdent(t, dir).Format)
+			require.Equal(t, 8, storeIdent(t, dir).Format)
 			var ids string
 			require.NoError(t, db.QueryRow("SELECT GROUP_CONCAT(id) FROM (SELECT id FROM shop.kinds WHERE v = 'after' UNION SELECT id FROM shop.later) x").Scan(&ids))
 			require.Regexp(t, `^(1,90000000000\d+|90000000000\d+,1)$`, ids)
@@ -150,29 +151,12 @@ func answers(t *testing.T, db *sql.DB, file string) string {
 	var out strings.Builder
 	for query := range strings.Lines(string(queries)) {
 		out.WriteString("> " + query)
-		rows, err := db.Query(query)
-		require.NoError(t, err, query)
-		columns, err := rows.Columns()
-		require.NoError(t, err)
-		cells, dest := make([]sql.NullString, len(columns)), make([]any, len(columns))
-		for i := range cells {
-			dest[i] = &cells[i]
-		}
-		for rows.Next() {
-			require.NoError(t, rows.Scan(dest...))
+		for _, cells := range sqltest.Query(t, db, query).Texts("NULL") {
 			for i, cell := range cells {
-				if i > 0 {
-					out.WriteByte('\t')
-				}
-				if !cell.Valid {
-					cell.String = "NULL"
-				}
-				out.WriteString(escapeCell.Replace(nextID.ReplaceAllString(cell.String, "")))
+				cells[i] = escapeCell.Replace(nextID.ReplaceAllString(cell, ""))
 			}
-			out.WriteByte('\n')
+			out.WriteString(strings.Join(cells, "\t") + "\n")
 		}
-		require.NoError(t, rows.Err())
-		require.NoError(t, rows.Close())
 	}
 	return out.String()
 }

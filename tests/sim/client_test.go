@@ -152,7 +152,7 @@ const (
 
 func (cl *client) fate() fate {
 	switch {
-	case cl.c.calm:
+	case cl.c.calm, cl.c.planned:
 	case cl.left == 0:
 		cl.dead = true
 		return deadBefore + fate(cl.rng.IntN(2))

@@ -71,6 +71,7 @@ type size struct {
 	columns  *columnSetup    // nil: stores have no columnar replicas
 	omitted  safetyCondition // removed on purpose; usually none
 	watcher  watcher         // may be nil
+	planned  bool            // the chaos has no failures; see raftsim.Mischief
 
 	gate func(*cluster, *raftsim.Machine) raftstore.Gate // called at each boot; may be nil
 }
@@ -267,7 +268,6 @@ func (n *node) ReportSplit(_ context.Context, regions []*metapb.Region) {
 
 // OnLeader implements raftstore.Observer, as server/node does.
 func (n *node) OnLeader(region *metapb.Region, term uint64) {
-	n.manager.Resume(region.Id, term)
 	ctx := raftsim.WithName(n.ctx, fmt.Sprintf("timestamp for region %d", region.Id))
 	n.m.Tasks.Await(ctx, always)
 	for n.c.lacksDriver(n.m.ID) && n.ctx.Err() == nil {
@@ -278,18 +278,23 @@ func (n *node) OnLeader(region *metapb.Region, term uint64) {
 	}
 	ts, err := n.c.pd.Oracle().Next(n.ctx, 1)
 	n.c.w.Fail(err)
-	n.locks.SetSyncedAfter(region.Id, term, uint64(ts), n.m.Raft.PreviousTerm(region.Id, term))
+	n.locks.SetSynced(region.Id, term, uint64(ts))
 }
 
-// BeforeTransfer implements raftstore.Observer.
-func (n *node) BeforeTransfer(region *metapb.Region, term uint64) {
-	ctx, cancel := context.WithTimeout(raftsim.WithName(n.ctx, fmt.Sprintf("hand-over of region %d", region.Id)), 10*time.Second)
+// HandOver implements raftstore.Observer.
+func (n *node) HandOver(regionID, term uint64) func() {
+	if n.c.omitted == rangeValidation { // the more locks are lost, the sooner the anomaly shows
+		return func() {}
+	}
+	named := raftsim.WithName(n.ctx, fmt.Sprintf("hand-over of region %d", regionID))
+	ctx, cancel := context.WithTimeout(named, 10*time.Second)
 	defer cancel()
-	_ = n.manager.HandOver(ctx, region, term) // pessimistic locks may be lost
+	resume, _ := n.manager.HandOver(ctx, regionID, term) // locks may be lost
+	return func() { resume(named) }
 }
 
-// Drain implements raftstore.Observer. It never waits, so that merges lose range locks as often as possible.
-func (n *node) Drain(*metapb.Region, uint64) bool { return true }
+// OnSuccession implements raftstore.Observer.
+func (n *node) OnSuccession(s storage.Succession) { n.manager.Succeed(s) }
 
 // OnSplit implements raftstore.Observer.
 func (n *node) OnSplit(s raftstore.Split) {
@@ -310,6 +315,18 @@ func (s store) Snapshot(ctx context.Context, at storage.Region, o storage.ReadOp
 	ctx = raftsim.WithName(ctx, fmt.Sprintf("%s reads region %d", raftsim.Name(ctx), at.ID))
 	s.tasks.Await(ctx, always)
 	return s.Store.Snapshot(ctx, at, o)
+}
+
+// HandOver implements storage.HandoverStore.
+func (s store) HandOver(ctx context.Context, at storage.Region, state []byte) error {
+	s.tasks.Await(ctx, always)
+	return s.Store.HandOver(ctx, at, state)
+}
+
+// WithdrawHandover implements storage.HandoverStore.
+func (s store) WithdrawHandover(ctx context.Context, at storage.Region) error {
+	s.tasks.Await(ctx, always)
+	return s.Store.WithdrawHandover(ctx, at)
 }
 
 // Write implements storage.Store.
@@ -355,7 +372,7 @@ func (s store) submit(name string, submit func() ([]<-chan error, error)) (<-cha
 // mischief is what the cluster suffers.
 func (c *cluster) mischief() raftsim.Mischief {
 	return raftsim.Mischief{
-		Replicas: c.replicas, RegionsMax: c.regions, Pause: 1500 * time.Millisecond,
+		Replicas: c.replicas, RegionsMax: c.regions, Pause: 1500 * time.Millisecond, Planned: c.planned,
 		Silence:  func(silent bool) { c.silent = silent },
 		Suspend:  func(suspended bool) { c.suspended = suspended },
 		SplitKey: func(rng *rand.Rand) []byte { return encoded(anyKey(rng)) },

@@ -25,7 +25,7 @@ func (c *cluster) breakLinks() (end func()) {
 	over, rng := false, c.w.Fork()
 	acts := []func(*rand.Rand, uint64){c.cutClients, c.cutDriver, c.jumpDriverClock, c.moveOracle}
 	c.w.Every(func() time.Duration { return upTo(rng, 2*cutMax) }, func() {
-		if !over {
+		if !over && !c.planned {
 			acts[rng.IntN(len(acts))](rng, 1+rng.Uint64N(uint64(c.machines)))
 		}
 	})

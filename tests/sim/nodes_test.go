@@ -48,8 +48,8 @@ func TestNodesNeedEachSafetyCondition(t *testing.T) {
 	}
 	const searched = 40
 	for condition, start := range map[safetyCondition]uint64{
-		barrierMaxTS: 1, barrierPending: 1, barrierPosition: 1, commitFloor: 1, followerSync: 21, readValidation: 2, atomicParts: 10,
-		storeValidation: 1, rangeValidation: 154, commitMap: 1,
+		barrierMaxTS: 1, barrierPending: 1, barrierPosition: 1, commitFloor: 1, followerSync: 37, readValidation: 2, atomicParts: 17,
+		storeValidation: 1, rangeValidation: 17, commitMap: 1,
 	} {
 		t.Run(string(condition), func(t *testing.T) {
 			run := runNodes

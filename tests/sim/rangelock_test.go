@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -14,8 +15,8 @@ import (
 	"github.com/scree-db/scree/tests/lib/listappend"
 )
 
-// TestRangeLocks runs the workload of TestSerializable with range locks instead of validated reads. Failures, splits, merges and
-// changes of leaders lose many of the locks.
+// TestRangeLocks runs the workload of TestSerializable with range locks instead of validated reads. Failures lose many of the
+// locks.
 func TestRangeLocks(t *testing.T) {
 	eachOfSeeds(t, max(*seeds/4, 1), func(w *raftsim.World) error { return runRangeLocks(w, "") })
 }
@@ -63,6 +64,65 @@ func (wl *setWorkload) lockingRanges(ctx context.Context, cl *client, rng *rand.
 	if out.Status = status(txn.Commit(ctx)); out.Status == listappend.Committed && reads > 0 && inserts > 0 {
 		wl.dependent++
 	}
+}
+
+// TestPlannedChangesLoseNoLock has transactions hold locks for seconds, while leaders and peers move and regions split and merge.
+// None may lose a lock or leave one behind.
+func TestPlannedChangesLoseNoLock(t *testing.T) {
+	eachOfSeeds(t, max(*seeds/4, 1), func(w *raftsim.World) error {
+		c, err := newCluster(w, size{machines: 4, joined: 4, replicas: 3, regions: 6, planned: true})
+		if err != nil {
+			return err
+		}
+		sets := &setWorkload{workload: newWorkload(c)}
+		return sets.check(sets.holdingRanges, func() {})
+	})
+}
+
+// holdingRanges is a pessimistic transaction that relies on its locks.
+func (wl *setWorkload) holdingRanges(ctx context.Context, cl *client, rng *rand.Rand, out *listappend.Txn) {
+	txn, err := cl.BeginWith(ctx, anyOptions(rng, true))
+	if err != nil {
+		return
+	}
+	txn.Weigh()
+	read, insert := listappend.Op{Key: list(rng.IntN(lists)) + "/"}, listappend.Op{Key: list(rng.IntN(lists)) + "/"}
+	if read.Read, err = lockSet(ctx, txn, read, true, rng); err == nil {
+		txn.RelyOnLocks()
+		wl.tasks.Sleep(ctx, upTo(rng, 2*time.Second))
+		wl.values++
+		insert.Append = wl.values
+		err = insertIntoSet(ctx, txn, insert, true, rng)
+	}
+	if err == nil {
+		wl.tasks.Sleep(ctx, upTo(rng, time.Second))
+		if txn.RelyOnLocks(); !wl.holdsRange(ctx, cl, txn, setRange(read)) {
+			wl.c.w.Fail(fmt.Errorf("transaction %d has lost the range of %s", txn.StartTS(), read.Key))
+		}
+		err = txn.Commit(ctx)
+		if out.Ops, out.Status = []listappend.Op{read, insert}, status(err); err == nil {
+			wl.dependent++
+		}
+	}
+	ctx = context.WithoutCancel(ctx) // a deadlock across stores is not detected here, and uses up the time
+	if txn.Rollback(); errors.Is(err, kvclient.ErrLockLost) || errors.Is(err, kvclient.ErrRolledBack) {
+		wl.c.w.Fail(fmt.Errorf("transaction %d: %w", txn.StartTS(), err))
+	}
+	left := func() bool {
+		return wl.holdsRange(ctx, cl, txn, setRange(read)) || wl.holdsRange(ctx, cl, txn, setRange(insert))
+	}
+	if left() { // the release may go on in the background
+		if wl.tasks.Sleep(ctx, 3*time.Second); left() {
+			wl.c.w.Fail(fmt.Errorf("transaction %d has left a range lock behind", txn.StartTS()))
+		}
+	}
+}
+
+// holdsRange reports whether the leaders list a range lock of txn in r.
+func (wl *setWorkload) holdsRange(ctx context.Context, cl *client, txn *kvclient.Txn, r kvclient.KeyRange) bool {
+	held, err := cl.RangeLocks(ctx, r, 1000)
+	wl.c.w.Fail(err)
+	return slices.ContainsFunc(held, func(h kvclient.HeldRange) bool { return h.Txn == txn.StartTS() })
 }
 
 // lockSet scans a set and protects its range.

@@ -182,7 +182,7 @@ func (wl *workload) runChaos(calm func(), placed func() error) (err error) {
 	end()
 	repairLinks()
 	calm()
-	if c.omitted == "" { // other runs only look for an anomaly
+	if c.omitted == "" && !c.planned { // other runs only look for an anomaly, or must have no failure
 		if err := wl.checkProgress(c.mischief(), wl.writeEverywhere); err != nil {
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/tpch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -42,11 +43,8 @@ func connectAltered(t *testing.T, db *sql.DB) *sql.Conn {
 	conn, err := db.Conn(t.Context())
 	require.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
-	for _, stmt := range []string{"DROP DATABASE IF EXISTS altered",
-		"CREATE DATABASE altered DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin", "USE altered"} {
-		_, err := conn.ExecContext(t.Context(), stmt)
-		require.NoError(t, err)
-	}
+	sqltest.Exec(t, conn, "DROP DATABASE IF EXISTS altered",
+		"CREATE DATABASE altered DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin", "USE altered")
 	return conn
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/tpch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -57,8 +58,7 @@ func sameField(got, want string) bool {
 
 func checkDuckDBCases(t *testing.T, conn *sql.Conn, setting string, queries []duckDBCase) {
 	t.Helper()
-	_, err := conn.ExecContext(context.Background(), setting)
-	require.NoError(t, err)
+	sqltest.Exec(t, conn, setting)
 	for _, q := range queries {
 		rows, err := tpch.Rows(context.Background(), conn, q.statement)
 		require.NoError(t, err, "%s\n%s", setting, q.statement)
@@ -75,14 +75,7 @@ func checkDuckDBCases(t *testing.T, conn *sql.Conn, setting string, queries []du
 }
 
 func loadAnalytical(t *testing.T, db *sql.DB, setup []string) *sql.Conn {
-	conn, err := db.Conn(context.Background())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	for _, statement := range append([]string{"SET time_zone = 'America/New_York'"}, setup...) {
-		_, err := conn.ExecContext(context.Background(), statement)
-		require.NoError(t, err, statement)
-	}
-	return conn
+	return sqltest.Connect(t, db, append([]string{"SET time_zone = 'America/New_York'"}, setup...)...)
 }
 
 // TestAnalyticalSQL compares the analytical functions and clauses with DuckDB on one store, with the default plans and with small

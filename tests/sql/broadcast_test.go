@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/tpch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -60,11 +61,8 @@ func TestBroadcastJoins(t *testing.T) {
 	require.Equal(t, atRoot, answers(t, conn, "SET tidb_broadcast_join_threshold_size = 0", queries), "too large at run time")
 	require.Equal(t, atRoot, answers(t, conn, "SET tidb_broadcast_join_threshold_size = DEFAULT", queries))
 
-	for _, stmt := range []string{"BEGIN", "DELETE FROM f WHERE id % 2 = 0", "UPDATE f JOIN d ON f.a = d.x SET f.b = 1 WHERE d.y = 'name 2'",
-		"INSERT INTO d VALUES (1, 'mine')"} {
-		_, err := conn.ExecContext(ctx, stmt)
-		require.NoError(t, err, stmt)
-	}
+	sqltest.Exec(t, conn, "BEGIN", "DELETE FROM f WHERE id % 2 = 0", "UPDATE f JOIN d ON f.a = d.x SET f.b = 1 WHERE d.y = 'name 2'",
+		"INSERT INTO d VALUES (1, 'mine')")
 	mine := answers(t, conn, "SET tidb_opt_broadcast_join = ON", queries)
 	require.NotEqual(t, atRoot, mine)
 	require.Equal(t, mine, answers(t, conn, "SET tidb_opt_broadcast_join = OFF", queries))
@@ -117,8 +115,7 @@ func insertMany(c *testcluster.Cluster, table string, n int, row func(i int) str
 // answers are the rows of queries after a statement.
 func answers(t *testing.T, conn *sql.Conn, first string, queries []string) (out [][]string) {
 	t.Helper()
-	_, err := conn.ExecContext(context.Background(), first)
-	require.NoError(t, err)
+	sqltest.Exec(t, conn, first)
 	for _, q := range queries {
 		rows, err := tpch.Rows(context.Background(), conn, q)
 		require.NoError(t, err, q)

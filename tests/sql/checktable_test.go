@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -19,11 +20,8 @@ func TestCheckTableComparesStrings(t *testing.T) {
 	ctx := context.Background()
 	cluster := testcluster.Start(t, testcluster.Options{})
 	conn := connect(t, cluster.DB, "CREATE DATABASE script")
-	for _, stmt := range []string{"CREATE TABLE t (id INT PRIMARY KEY, b VARCHAR(9), KEY b (b))",
-		"INSERT INTO t VALUES (1, 'x'), (2, 'y ')", "ADMIN CHECK TABLE t"} {
-		_, err := conn.ExecContext(ctx, stmt)
-		require.NoError(t, err, stmt)
-	}
+	sqltest.Exec(t, conn, "CREATE TABLE t (id INT PRIMARY KEY, b VARCHAR(9), KEY b (b))",
+		"INSERT INTO t VALUES (1, 'x'), (2, 'y ')", "ADMIN CHECK TABLE t")
 	var table int64
 	require.NoError(t, conn.QueryRowContext(ctx,
 		"SELECT tidb_table_id FROM information_schema.tables WHERE table_name = 't'").Scan(&table))

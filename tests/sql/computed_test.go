@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/tpch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -206,10 +207,7 @@ func (c *computedTest) rows(conn *sql.Conn, query string) []string {
 	return rows
 }
 
-func exec(conn *sql.Conn, stmt string) error {
-	_, err := conn.ExecContext(context.Background(), stmt)
-	return err
-}
+var exec = sqltest.Try
 
 // TestExpressionsFindIndexes checks that a predicate on an indexed expression becomes an index range scan.
 func TestExpressionsFindIndexes(t *testing.T) {

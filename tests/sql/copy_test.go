@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/internal/tpch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // copyTables is how many random tables TestCopies makes.
@@ -42,8 +43,7 @@ type copier struct {
 
 func (c *copier) exec(stmt string) {
 	c.Helper()
-	_, err := c.conn.ExecContext(context.Background(), stmt)
-	require.NoError(c, err, stmt)
+	sqltest.Exec(c, c.conn, stmt)
 }
 
 func (c *copier) rows(query string) []string {
@@ -57,19 +57,7 @@ func (c *copier) rows(query string) []string {
 func (c *copier) created(db, kind, name string) string {
 	c.Helper()
 	c.exec("USE " + db)
-	rows, err := c.conn.QueryContext(context.Background(), "SHOW CREATE "+kind+" "+sqlquote.Identifier(name))
-	require.NoError(c, err)
-	defer rows.Close()
-	columns, err := rows.Columns()
-	require.NoError(c, err)
-	vals := make([]string, len(columns))
-	dest := make([]any, len(columns))
-	for i := range vals {
-		dest[i] = &vals[i]
-	}
-	require.True(c, rows.Next())
-	require.NoError(c, rows.Scan(dest...))
-	return vals[1]
+	return sqltest.Query(c, c.conn, "SHOW CREATE "+kind+" "+sqlquote.Identifier(name)).First(c).NotNull(c).Rows[0][1].String
 }
 
 func (c *copier) table(tbl *tableSample) {

@@ -10,6 +10,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -18,18 +19,12 @@ func TestDisconnect(t *testing.T) {
 	parallel(t)
 	c := testcluster.Start(t, testcluster.Options{})
 	ctx := context.Background()
-	for _, text := range []string{"CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 0)"} {
-		_, err := c.DB.Exec(text)
-		require.NoError(t, err)
-	}
+	sqltest.Exec(t, c.DB, "CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 0)")
 	// One session has what the others wait for.
 	holder, err := c.DB.Conn(ctx)
 	require.NoError(t, err)
 	defer holder.Close()
-	for _, text := range []string{"DO GET_LOCK('taken', 0)", "BEGIN", "UPDATE t SET v = 1 WHERE id = 1"} {
-		_, err := holder.ExecContext(ctx, text)
-		require.NoError(t, err)
-	}
+	sqltest.Exec(t, holder, "DO GET_LOCK('taken', 0)", "BEGIN", "UPDATE t SET v = 1 WHERE id = 1")
 	for name, text := range map[string]string{
 		"sleep":           "SELECT SLEEP(1000)",
 		"user lock":       "SELECT GET_LOCK('taken', 1000)",

@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"context"
 	"database/sql"
 	"fmt"
 	"log/slog"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -25,10 +25,7 @@ var exchangeColumns = []string{"i INT", "u BIGINT UNSIGNED", "d DECIMAL(9,2)", "
 // newExchange starts three stores, creates the tables l and r with six regions each, and connects through a remote gateway.
 func newExchange(t *testing.T, o testcluster.Options) (*testcluster.Cluster, *sql.Conn) {
 	c := newExchangeTables(t, o)
-	conn, err := c.Remote().Conn(context.Background())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	return c, conn
+	return c, sqltest.Connect(t, c.Remote())
 }
 
 func newExchangeTables(t *testing.T, o testcluster.Options) *testcluster.Cluster {
@@ -235,7 +232,7 @@ func testExchangeOwnWrites(t *testing.T, conn *sql.Conn) {
 // testExchangeFeatures checks that stores get only the tasks that the cluster version allows. The gateway does the rest.
 func testExchangeFeatures(t *testing.T, c *testcluster.Cluster) {
 	db, _ := observedGatewayOf(c, placementOf03{c.Nodes.PD()}, "of 0.3")
-	conn := connectWith(t, db)
+	conn := sqltest.Connect(t, db)
 	const join = "SELECT COUNT(*) FROM l JOIN r ON l.s = r.s"
 	awaitPlan(t, conn, "EXPLAIN ANALYZE "+join, `Join\S*\t\S+\t\d+\tcop\[scree\]\t\t.*stores:\{\d`)
 	for _, query := range []string{

@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/pdclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -51,7 +52,7 @@ func testExchangedConcat(t *testing.T, c *testcluster.Cluster, conn *sql.Conn) {
 	answers(t, conn, "SET group_concat_max_len = DEFAULT", nil)
 
 	db, _ := observedGatewayOf(c, placementOf07{c.Nodes.PD()}, "of 0.7")
-	older := connectWith(t, db)
+	older := sqltest.Connect(t, db)
 	awaitPlan(t, older, "EXPLAIN ANALYZE SELECT MEDIAN(id) FROM l GROUP BY u", `stores:\{\d`)
 	compare(older, byID)
 	require.NotRegexp(t, inStores, strings.Join(answers(t, older, exchanged, []string{"EXPLAIN ANALYZE " + byID})[0], "\n"))

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -24,7 +25,7 @@ func TestFirstRowsGiveUp(t *testing.T) {
 	insertMany(c, "owner", rows, func(i int) string { return fmt.Sprintf("(%d, %d)", i, i*10/rows) })
 	insertMany(c, "e", rows, func(i int) string { return fmt.Sprintf("(%d, %[1]d, %d, %d, %[1]d)", i, i*10/rows, i/120) })
 	c.Exec("ANALYZE TABLE band, owner, e")
-	conn := connectWith(t, c.DB)
+	conn := sqltest.Connect(t, c.DB)
 	run := func(query string) (first, fallback []string) {
 		const disable = "SET scree_disabled_optimizations = "
 		want := answers(t, conn, disable+"'sort_elimination,batched_join,ordered_aggregation'", []string{query})

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/internal/tpch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -54,12 +55,9 @@ func TestFirstRows(t *testing.T) {
 		}
 	}
 	compare(150)
-	for _, stmt := range []string{"BEGIN", "DELETE FROM t WHERE id % 7 = 0", "UPDATE t SET a = a + 100 WHERE b = 2",
+	sqltest.Exec(t, conn, "BEGIN", "DELETE FROM t WHERE id % 7 = 0", "UPDATE t SET a = a + 100 WHERE b = 2",
 		"INSERT INTO t VALUES (9000, -1, 1, 'a', NULL, 'x')",
-		"DELETE FROM p WHERE id % 5 = 0", "UPDATE u SET t = 9000 WHERE x = 7"} {
-		_, err := conn.ExecContext(ctx, stmt)
-		require.NoError(t, err, stmt)
-	}
+		"DELETE FROM p WHERE id % 5 = 0", "UPDATE u SET t = 9000 WHERE x = 7")
 	compare(100)
 }
 
@@ -107,12 +105,8 @@ func TestFirstRowsOfSmallJoin(t *testing.T) {
 	conn, err := c.DB.Conn(ctx)
 	require.NoError(t, err)
 	defer conn.Close()
-	for _, stmt := range []string{ // uncommitted, so that the tables have no statistics
-		"BEGIN", "INSERT INTO author VALUES (1, 'a1'), (2, 'a2')", "INSERT INTO ranking VALUES (7, 1), (8, 2)",
-	} {
-		_, err := conn.ExecContext(ctx, stmt)
-		require.NoError(t, err, stmt)
-	}
+	sqltest.Exec(t, conn, // uncommitted, so that the tables have no statistics
+		"BEGIN", "INSERT INTO author VALUES (1, 'a1'), (2, 'a2')", "INSERT INTO ranking VALUES (7, 1), (8, 2)")
 	const query = "SELECT r.id FROM ranking r JOIN author a ON r.author = a.id WHERE a.name = 'a1' LIMIT 21"
 	plan, err := tpch.Rows(ctx, conn, "EXPLAIN "+query)
 	require.NoError(t, err)

@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -49,8 +50,7 @@ func TestFlashbackCluster(t *testing.T) {
 	for id := range 20 {
 		c.Exec(fmt.Sprintf("INSERT INTO accounts VALUES (%d, 100)", id))
 	}
-	var table int64
-	require.NoError(t, c.DB.QueryRow("SELECT tidb_table_id FROM information_schema.tables WHERE table_name = 'accounts'").Scan(&table))
+	table := sqltest.Value[int64](t, c.DB, "SELECT tidb_table_id FROM information_schema.tables WHERE table_name = 'accounts'")
 	var cuts [][]byte
 	for id := int64(5); id < 20; id += 5 {
 		cuts = append(cuts, tablekey.AppendRecordKey(nil, table, tablekey.IntHandle(id)))
@@ -86,8 +86,7 @@ func TestFlashbackCluster(t *testing.T) {
 	c.Exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", then))
 	require.Equal(t, want, balances(t, c.DB))
 	require.Equal(t, want, balances(t, other))
-	_, err := other.Exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", latest))
-	require.NoError(t, err)
+	sqltest.Exec(t, other, fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", latest))
 	require.Equal(t, after, balances(t, c.DB), "history is kept")
 }
 
@@ -113,8 +112,7 @@ func TestFlashbackRefusals(t *testing.T) {
 		_, err := c.DB.Exec(statement)
 		require.ErrorContains(t, err, text, statement)
 	}
-	var a int
-	require.NoError(t, c.DB.QueryRow("SELECT a FROM t").Scan(&a))
+	a := sqltest.Value[int](t, c.DB, "SELECT a FROM t")
 	require.Equal(t, 2, a)
 	c.Exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", third), "UPDATE t SET id = id + 1")
 	require.NoError(t, c.DB.QueryRow("SELECT a FROM t WHERE id = 2").Scan(&a))
@@ -136,9 +134,7 @@ func TestFlashbackIsCalledOff(t *testing.T) {
 	}})
 	require.ErrorContains(t, err, "FLASHBACK CLUSTER")
 	c.Exec("INSERT INTO t VALUES (4)")
-	var ids string
-	require.NoError(t, c.DB.QueryRow("SELECT GROUP_CONCAT(id ORDER BY id) FROM t").Scan(&ids))
-	require.Equal(t, "1,2,4", ids)
+	require.Equal(t, "1,2,4", sqltest.Value[string](t, c.DB, "SELECT GROUP_CONCAT(id ORDER BY id) FROM t"))
 }
 
 // Regions that a flashback has left closed are opened by another one, and by nothing less.
@@ -162,9 +158,7 @@ func TestFlashbackIsResumed(t *testing.T) {
 	_, err = c.DB.Exec("INSERT INTO t VALUES (3)")
 	require.ErrorContains(t, err, "FLASHBACK CLUSTER")
 	c.Exec(fmt.Sprintf("FLASHBACK CLUSTER TO TSO %d", then), "INSERT INTO t VALUES (4)")
-	var ids string
-	require.NoError(t, c.DB.QueryRow("SELECT GROUP_CONCAT(id ORDER BY id) FROM t").Scan(&ids))
-	require.Equal(t, "1,4", ids)
+	require.Equal(t, "1,4", sqltest.Value[string](t, c.DB, "SELECT GROUP_CONCAT(id ORDER BY id) FROM t"))
 }
 
 // counter counts what writers have done.
@@ -233,9 +227,7 @@ func TestFlashbackIsUndone(t *testing.T) {
 	require.Contains(t, message, "test.later: created")
 	require.NoError(t, flashback(after))
 	c.Exec("INSERT INTO later VALUES (4000)", "ADMIN CHECK TABLE old")
-	var sum int
-	require.NoError(t, c.DB.QueryRow("SELECT (SELECT SUM(v) FROM old) + (SELECT SUM(v) FROM later)").Scan(&sum))
-	require.Equal(t, 4320, sum)
+	require.Equal(t, 4320, sqltest.Value[int](t, c.DB, "SELECT (SELECT SUM(v) FROM old) + (SELECT SUM(v) FROM later)"))
 
 	require.NoError(t, flashback(before))
 	c.Exec("CREATE TABLE other (v INT)")
@@ -303,7 +295,5 @@ func TestFlashbackUndoesCounterReset(t *testing.T) {
 	c.Exec("DELETE FROM t; ALTER TABLE t AUTO_INCREMENT = 1; INSERT INTO t VALUES (), (), ()")
 	c.Exec(fmt.Sprint("FLASHBACK CLUSTER TO TSO ", then))
 	c.Exec("REPLACE INTO t VALUES (), ()")
-	var rows int
-	require.NoError(t, c.DB.QueryRow("SELECT COUNT(*) FROM t").Scan(&rows))
-	require.Equal(t, 8, rows)
+	require.Equal(t, 8, sqltest.Value[int](t, c.DB, "SELECT COUNT(*) FROM t"))
 }

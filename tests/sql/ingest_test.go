@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/raftstore"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -25,12 +26,9 @@ func TestIndexBuildAcrossSplits(t *testing.T) {
 			"select i, i * 7919 %% %d, repeat(i, i %% 100) from n", from+1, from+10000, rows))
 	}
 	other := c.Remote()
-	_, err := other.Exec("alter table t add index (a), add unique index (b(400), id)")
-	require.NoError(t, err)
+	sqltest.Exec(t, other, "alter table t add index (a), add unique index (b(400), id)")
 	var name, op, kind, text string
 	require.NoError(t, c.DB.QueryRow("check table t").Scan(&name, &op, &kind, &text))
 	require.Equal(t, "OK", text)
-	var sum int
-	require.NoError(t, c.DB.QueryRow("select count(*) from t use index (a) where a >= 0").Scan(&sum))
-	require.Equal(t, rows, sum)
+	require.Equal(t, rows, sqltest.Value[int](t, c.DB, "select count(*) from t use index (a) where a >= 0"))
 }

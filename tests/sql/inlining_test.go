@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/planclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -22,20 +23,14 @@ type session struct {
 }
 
 func openSession(t *testing.T, db *sql.DB) session {
-	conn, err := db.Conn(t.Context())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	s := session{t, conn}
+	s := session{t, sqltest.Connect(t, db)}
 	s.exec("USE test", "SET time_zone = 'Europe/Berlin'")
 	return s
 }
 
 func (s session) exec(statements ...string) {
 	s.t.Helper()
-	for _, text := range statements {
-		_, err := s.conn.ExecContext(s.t.Context(), text)
-		require.NoError(s.t, err, text)
-	}
+	sqltest.Exec(s.t, s.conn, statements...)
 }
 
 // outcome is all that a client sees of a statement. After an error it has nothing else.
@@ -45,29 +40,13 @@ type outcome struct {
 }
 
 func (s session) query(text string) (out outcome, err error) {
-	rows, err := s.conn.QueryContext(s.t.Context(), text)
-	if err != nil {
-		return out, err
-	}
-	defer rows.Close()
-	types, err := rows.ColumnTypes()
-	require.NoError(s.t, err)
-	cells := make([]any, len(types))
-	for i, ct := range types {
+	r, err := sqltest.Read(s.conn.QueryContext(s.t.Context(), text))
+	for _, ct := range r.Types {
 		precision, scale, _ := ct.DecimalSize()
-		out.types, cells[i] = append(out.types, fmt.Sprint(ct.DatabaseTypeName(), precision, scale)), new(sql.NullString)
+		out.types = append(out.types, fmt.Sprint(ct.DatabaseTypeName(), precision, scale))
 	}
-	for rows.Next() {
-		require.NoError(s.t, rows.Scan(cells...))
-		row := slices.Repeat([]string{"NULL"}, len(cells))
-		for i, cell := range cells {
-			if v := cell.(*sql.NullString); v.Valid {
-				row[i] = v.String
-			}
-		}
-		out.rows = append(out.rows, strings.Join(row, " "))
-	}
-	return out, rows.Err()
+	out.rows = r.Lines(" ", "NULL")
+	return out, err
 }
 
 func (s session) run(text string) outcome {
@@ -172,7 +151,6 @@ func testRefusals(s session, _ *testcluster.Cluster) {
 		s.exec("CREATE FUNCTION refused(x INT) RETURNS INT " + body)
 		require.False(s.t, s.inlines("SELECT refused(id) FROM t"), body)
 		require.Empty(s.t, s.both("SELECT IF(id < 0, refused(id), 0) FROM t").err, i)
-		s.both("SELECT refused(id) FROM t")
 		s.exec("DROP FUNCTION refused")
 	}
 	s.exec("CREATE FUNCTION twice0(x INT) RETURNS INT RETURN x")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -29,10 +30,6 @@ func TestInsertPrivileges(t *testing.T) {
 		_, err := db.ExecContext(t.Context(), stmt)
 		require.ErrorContains(t, err, code, stmt)
 	}
-	for _, stmt := range []string{
-		"INSERT INTO t" + withCTE + "a = 2", "INSERT INTO t (id) VALUES (1) AS new ON DUPLICATE KEY UPDATE a = new.id",
-	} {
-		_, err := db.ExecContext(t.Context(), stmt)
-		require.NoError(t, err, stmt)
-	}
+	sqltest.Exec(t, db,
+		"INSERT INTO t"+withCTE+"a = 2", "INSERT INTO t (id) VALUES (1) AS new ON DUPLICATE KEY UPDATE a = new.id")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/internal/tpch"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -45,10 +46,8 @@ func TestKeys(t *testing.T) {
 
 func connectKeyed(t *testing.T, db *sql.DB) *sql.Conn {
 	conn := connect(t, db, "CREATE DATABASE IF NOT EXISTS script")
-	for _, stmt := range []string{"DROP DATABASE IF EXISTS keyed", "CREATE DATABASE keyed DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin", "USE keyed"} {
-		_, err := conn.ExecContext(context.Background(), stmt)
-		require.NoError(t, err)
-	}
+	sqltest.Exec(t, conn, "DROP DATABASE IF EXISTS keyed",
+		"CREATE DATABASE keyed DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin", "USE keyed")
 	return conn
 }
 

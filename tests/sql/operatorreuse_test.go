@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/tests/lib/sqlscript"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -90,10 +91,7 @@ func TestOperatorReuse(t *testing.T) {
 type reusedSession struct{ conn *sql.Conn }
 
 func prepareReused(t *testing.T, db *sql.DB, disabled string) reusedSession {
-	conn, err := db.Conn(t.Context())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	s := reusedSession{conn}
+	s := reusedSession{sqltest.Connect(t, db)}
 	s.exec(t, "ROLLBACK", "SET scree_disabled_optimizations = '"+disabled+"'")
 	for i, query := range reusedQueries {
 		s.exec(t, fmt.Sprintf("PREPARE q%d FROM '%s'", i, query))
@@ -102,10 +100,7 @@ func prepareReused(t *testing.T, db *sql.DB, disabled string) reusedSession {
 }
 
 func (s reusedSession) exec(t *testing.T, statements ...string) {
-	for _, text := range statements {
-		_, err := s.conn.ExecContext(t.Context(), text)
-		require.NoError(t, err, text)
-	}
+	sqltest.Exec(t, s.conn, statements...)
 }
 
 func (s reusedSession) run(t *testing.T, query, from, to int) string {

@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -132,9 +133,9 @@ func TestOwnWritesPushdown(t *testing.T) {
 	c.Exec("INSERT INTO named SELECT id, k FROM o WHERE id < 800", "INSERT INTO parts SELECT id, k FROM o WHERE id < 800",
 		fmt.Sprintf("SPLIT TABLE o BETWEEN (0) AND (%d) REGIONS 4", 2*ownRows), "ANALYZE TABLE o, named, parts, few")
 	db, stores := observedGateway(c)
-	remote := connectWith(t, db)
+	remote := sqltest.Connect(t, db)
 
-	t.Run("in process", func(t *testing.T) { compareOwnWrites(t, connectWith(t, c.DB), 1) })
+	t.Run("in process", func(t *testing.T) { compareOwnWrites(t, sqltest.Connect(t, c.DB), 1) })
 	t.Run("over Flight", func(t *testing.T) { compareOwnWrites(t, remote, 2) })
 	t.Run("regions with different writes share a broadcast", func(t *testing.T) {
 		const query = "SELECT label, SUM(id * n) FROM o IGNORE INDEX (k) JOIN few ON k + 0 = n GROUP BY label ORDER BY label"
@@ -144,20 +145,20 @@ func TestOwnWritesPushdown(t *testing.T) {
 		require.GreaterOrEqual(t, stores.joins.Load()-before, int64(3))
 	})
 	t.Run("exchange", func(t *testing.T) {
-		compareOwnWrites(t, connectWith(t, db, exchanged), 3)
+		compareOwnWrites(t, sqltest.Connect(t, db, exchanged), 3)
 		require.Positive(t, stores.sends.Load())
 	})
 	t.Run("cluster version 0.3", func(t *testing.T) {
 		db, stores := observedGatewayOf(c, placementOf03{c.Nodes.PD()}, "older")
-		compareOwnWrites(t, connectWith(t, db), 4)
-		compareOwnWrites(t, connectWith(t, db, exchanged), 5)
+		compareOwnWrites(t, sqltest.Connect(t, db), 4)
+		compareOwnWrites(t, sqltest.Connect(t, db, exchanged), 5)
 		require.Zero(t, stores.requests.Load()+stores.sends.Load())
 	})
 	t.Run("interrupted and split", func(t *testing.T) {
 		const query = "SELECT id, k FROM o IGNORE INDEX (k) ORDER BY id"
 		beginWith(t, remote, "UPDATE o SET k = -1 WHERE id % 500 = 10")
 		want := rowsWithout(t, remote, "own_writes_pushdown", query)
-		splitTable(t, c, connectWith(t, c.DB), "o", 700, 3300) // the observed gateway still has the old regions
+		splitTable(t, c, sqltest.Connect(t, c.DB), "o", 700, 3300) // the observed gateway still has the old regions
 		require.Equal(t, want, rowsWithout(t, remote, "", query))
 		stores.interrupt.Store(true)
 		defer stores.interrupt.Store(false)
@@ -225,24 +226,10 @@ func beginWith(t *testing.T, conn *sql.Conn, stmt string) {
 }
 
 // rowsWithout runs a statement without some optimizations, and returns its rows.
-func rowsWithout(t *testing.T, conn *sql.Conn, disabled, query string) (lines []string) {
+func rowsWithout(t *testing.T, conn *sql.Conn, disabled, query string) []string {
 	t.Helper()
-	require.NoError(t, exec(conn, "SET scree_disabled_optimizations = '"+disabled+"'"))
-	rows, err := conn.QueryContext(t.Context(), query)
-	require.NoError(t, err, query)
-	defer rows.Close()
-	columns, err := rows.Columns()
-	require.NoError(t, err)
-	fields, into := make([]string, len(columns)), make([]any, len(columns))
-	for i := range fields {
-		into[i] = &fields[i]
-	}
-	for rows.Next() {
-		require.NoError(t, rows.Scan(into...), query)
-		lines = append(lines, strings.Join(fields, "|"))
-	}
-	require.NoError(t, rows.Err(), query)
-	return lines
+	sqltest.Exec(t, conn, "SET scree_disabled_optimizations = '"+disabled+"'")
+	return sqltest.Query(t, conn, query).NotNull(t).Lines("|", "")
 }
 
 // compareOwnWrites runs the same random transactions with and without the pushdown.
@@ -301,15 +288,4 @@ func ownReads(rng *rand.Rand) []string {
 		"SELECT COUNT(*), SUM(LENGTH(a.s) + b.k) FROM o a JOIN o b ON a.u + 0 = b.id + b.k",
 		"SELECT id, parts.n FROM parts JOIN few USING (n) ORDER BY id",
 	}
-}
-
-// connectWith opens a connection for the duration of the test, and runs the statements on it.
-func connectWith(t *testing.T, db *sql.DB, statements ...string) *sql.Conn {
-	conn, err := db.Conn(t.Context())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	for _, stmt := range statements {
-		require.NoError(t, exec(conn, stmt))
-	}
-	return conn
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/tests/lib/sqlscript"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -45,35 +46,12 @@ func TestReturning(t *testing.T) {
 
 // namesAndRows returns a line with the column names of a result and a line for each row, or no lines if there is no result set.
 // After an error it returns no lines from the judge, which may have sent some of the rows.
-func namesAndRows(rows *sql.Rows, err error) (lines []string, _ error) {
-	if err != nil {
+func namesAndRows(rows *sql.Rows, err error) ([]string, error) {
+	r, err := sqltest.Read(rows, err)
+	if len(r.Names) == 0 || err != nil && *judge != "" {
 		return nil, err
 	}
-	defer rows.Close()
-	names, err := rows.Columns()
-	if err != nil || len(names) == 0 {
-		return nil, err
-	}
-	lines = append(lines, "["+strings.Join(names, ", ")+"]")
-	for rows.Next() {
-		values, fields := make([]any, len(names)), make([]string, len(names))
-		for i := range values {
-			values[i] = new(sql.NullString)
-		}
-		if err := rows.Scan(values...); err != nil {
-			return nil, err
-		}
-		for i, v := range values {
-			if fields[i] = `\N`; v.(*sql.NullString).Valid {
-				fields[i] = v.(*sql.NullString).String
-			}
-		}
-		lines = append(lines, strings.Join(fields, "\t"))
-	}
-	if rows.Err() != nil && *judge != "" {
-		lines = nil
-	}
-	return lines, rows.Err()
+	return append([]string{"[" + strings.Join(r.Names, ", ") + "]"}, r.Lines("\t", `\N`)...), err
 }
 
 // TestReturningThroughDriver checks what a script cannot: the binary protocol, large results, conflicts and privileges.

@@ -25,6 +25,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/sqlscript"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -71,12 +72,10 @@ func connect(t *testing.T, db *sql.DB, first ...string) *sql.Conn {
 	conn, err := db.Conn(context.Background())
 	require.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
-	for _, stmt := range append(first, "USE script",
+	sqltest.Exec(t, conn, first...)
+	sqltest.Exec(t, conn, "USE script",
 		"SET sql_mode = 'ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO'",
-		"SET time_zone = '+00:00'", "SET NAMES utf8mb4 COLLATE utf8mb4_bin", "SET autocommit = 1") {
-		_, err := conn.ExecContext(context.Background(), stmt)
-		require.NoError(t, err, stmt)
-	}
+		"SET time_zone = '+00:00'", "SET NAMES utf8mb4 COLLATE utf8mb4_bin", "SET autocommit = 1")
 	return conn
 }
 

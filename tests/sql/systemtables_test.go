@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes/changestest"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -145,20 +146,16 @@ func TestSystemTextTypes(t *testing.T) {
 	} else {
 		db = testcluster.Start(t, testcluster.Options{Mode: compat.MySQL}).DB
 	}
-	rows, err := db.QueryContext(t.Context(), query)
-	require.NoError(t, err)
-	defer rows.Close()
 	var exact []string
 	text := map[string]bool{}
-	for rows.Next() {
+	for scan := range sqltest.Each(t, db, query) {
 		var name, members string
 		var binary bool
-		require.NoError(t, rows.Scan(&name, &binary, &members))
+		scan(&name, &binary, &members)
 		if text[name] = true; binary && !caselessColumns.MatchString(name) {
 			exact = append(exact, strings.TrimSpace(name+"\t"+members))
 		}
 	}
-	require.NoError(t, rows.Err())
 	if *judge != "" {
 		require.NoError(t, os.WriteFile(recordedTextTypes, []byte(strings.Join(exact, "\n")+"\n"), 0o644))
 		return
@@ -184,10 +181,8 @@ func TestSystemTextTypes(t *testing.T) {
 // columns that the catalog lists.
 func systemColumns(t *testing.T, db *sql.DB) (lines []string) {
 	conn := connect(t, db, "DROP DATABASE IF EXISTS script", "CREATE DATABASE script")
-	for _, stmt := range append(showObjects, "SET group_concat_max_len = 100000") {
-		_, err := conn.ExecContext(t.Context(), stmt)
-		require.NoError(t, err, stmt)
-	}
+	sqltest.Exec(t, conn, showObjects...)
+	sqltest.Exec(t, conn, "SET group_concat_max_len = 100000")
 	header := func(query string) string {
 		rows, err := conn.QueryContext(t.Context(), query)
 		require.NoError(t, err, query)
@@ -198,17 +193,13 @@ func systemColumns(t *testing.T, db *sql.DB) (lines []string) {
 		require.NoError(t, rows.Err(), query)
 		return strings.Join(names, "\t")
 	}
-	rows, err := conn.QueryContext(t.Context(), `SELECT CONCAT(table_schema, '.', table_name) name,
+	for scan := range sqltest.Each(t, conn, `SELECT CONCAT(table_schema, '.', table_name) name,
 		GROUP_CONCAT(column_name ORDER BY ordinal_position SEPARATOR '\t') FROM information_schema.columns
-		WHERE table_schema IN ('information_schema', 'mysql', 'performance_schema', 'sys') GROUP BY name ORDER BY name`)
-	require.NoError(t, err)
-	defer rows.Close()
-	for rows.Next() {
+		WHERE table_schema IN ('information_schema', 'mysql', 'performance_schema', 'sys') GROUP BY name ORDER BY name`) {
 		var name, columns string
-		require.NoError(t, rows.Scan(&name, &columns))
+		scan(&name, &columns)
 		lines = append(lines, name+"\t"+columns)
 	}
-	require.NoError(t, rows.Err())
 	if *judge == "" {
 		for _, line := range lines {
 			name, columns, _ := strings.Cut(line, "\t")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/tpch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -66,13 +67,9 @@ func TestVectorsOverTheProtocol(t *testing.T) {
 		}
 	}
 	for _, query := range []string{"[0,5]", "[0.125, 5.0]"} {
-		var id int
-		require.NoError(t, conn.QueryRowContext(t.Context(), "SELECT id FROM t WHERE VEC_L2_DISTANCE(e, ?) < 1", query).Scan(&id))
-		require.Equal(t, 1, id)
+		require.Equal(t, 1, sqltest.Value[int](t, conn, "SELECT id FROM t WHERE VEC_L2_DISTANCE(e, ?) < 1", query))
 	}
-	var cached bool
-	require.NoError(t, conn.QueryRowContext(t.Context(), "SELECT @@last_plan_from_cache").Scan(&cached))
-	require.True(t, cached, "the plan depends on the length of the text")
+	require.True(t, sqltest.Value[bool](t, conn, "SELECT @@last_plan_from_cache"), "the plan depends on the length of the text")
 
 	plan, err := tpch.Rows(t.Context(), conn, "EXPLAIN "+strings.Replace(nearest, "?", "'[1,2]'", 1))
 	require.NoError(t, err)
@@ -86,11 +83,6 @@ func TestVectorsOverTheProtocol(t *testing.T) {
 }
 
 func typeOfFirstColumn(t *testing.T, conn *sql.Conn, query string) string {
-	rows, err := conn.QueryContext(t.Context(), query)
-	require.NoError(t, err)
-	defer rows.Close()
-	types, err := rows.ColumnTypes()
-	require.NoError(t, err)
-	require.NoError(t, rows.Err())
-	return types[0].DatabaseTypeName()
+	t.Helper()
+	return sqltest.Query(t, conn, query).Types[0].DatabaseTypeName()
 }

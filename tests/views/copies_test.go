@@ -1,7 +1,6 @@
 package views
 
 import (
-	"database/sql"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -26,9 +26,7 @@ func startSource(t *testing.T) (_ *session, addr, dir string) {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, g.Close()) })
-	db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test", g.SQL.Addr()))
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, db.Close()) })
+	db := sqltest.Open(t, fmt.Sprintf("root@tcp(%s)/test", g.SQL.Addr()))
 	return connect(t, db), g.SQL.Addr().String(), files.Dir()
 }
 
@@ -53,7 +51,7 @@ func TestReplicationIntoViews(t *testing.T) {
 	}
 	createTotals(source)
 	replicate()
-	s.expect("SELECT * FROM v", "1|2|30", "2|1|5")
+	s.expectStored("v", "SELECT * FROM v", "1|2|30", "2|1|5")
 	s.exec("CREATE MATERIALIZED VIEW own AS " + totals)
 	replicate("UPDATE t SET g = 2 WHERE id = 1", "DELETE FROM t WHERE id = 2", "INSERT INTO t (id, g, x) VALUES (4, 4, 4)")
 	s.expectStored("own", "SELECT * FROM own", "2|2|15", "4|1|4")
@@ -63,7 +61,7 @@ func TestReplicationIntoViews(t *testing.T) {
 	s.fails("SELECT * FROM own", "1356")
 }
 
-// Replicas get an ordinary view, and none of its stored rows. A backup has the definition, and the restored view is built again.
+// MySQL gets an ordinary view, and none of its stored rows. A backup has the definition, and the restored view is built again.
 func TestBinaryLogAndBackup(t *testing.T) {
 	t.Parallel()
 	s, _, dir := startSource(t)
@@ -77,7 +75,7 @@ func TestBinaryLogAndBackup(t *testing.T) {
 		return strings.Contains(events, "DROP VIEW `v`")
 	}, time.Minute, 10*time.Millisecond)
 	require.Contains(t, events, "CREATE ALGORITHM=TEMPTABLE")
-	require.NotContains(t, events, "MATERIALIZED")
+	require.Regexp(t, `DEFINER \n/\*M!999999 scree MATERIALIZED \(.*\) \*/ VIEW`, events)
 	require.Equal(t, 2, strings.Count(events, "Table_map"), "only the two changes of t have rows: %s", events)
 
 	s.exec("DROP DATABASE test", "RESTORE DATABASE test FROM '"+backup+"'", "USE test")

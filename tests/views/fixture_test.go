@@ -26,6 +26,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -54,18 +55,12 @@ type session struct {
 const berlin = "SET time_zone = 'Europe/Berlin'"
 
 func connect(t *testing.T, db *sql.DB) *session {
-	conn, err := db.Conn(t.Context())
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, conn.Close()) })
-	s := &session{t, conn}
+	s := &session{t, sqltest.Connect(t, db)}
 	s.exec(berlin)
 	return s
 }
 
-func (s *session) try(text string) error {
-	_, err := s.conn.ExecContext(context.Background(), text)
-	return err
-}
+func (s *session) try(text string) error { return sqltest.Try(s.conn, text) }
 
 func (s *session) exec(statements ...string) {
 	s.t.Helper()
@@ -76,34 +71,14 @@ func (s *session) exec(statements ...string) {
 
 // query returns the types of the columns and the sorted rows, whose fields are separated by "|".
 func (s *session) query(text string, args ...any) (types, lines []string, err error) {
-	rows, err := s.conn.QueryContext(context.Background(), text, args...)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer rows.Close()
-	columns, err := rows.ColumnTypes()
-	if err != nil {
-		return nil, nil, err
-	}
-	fields, into := make([]sql.NullString, len(columns)), make([]any, len(columns))
-	for i, c := range columns {
+	r, err := sqltest.Read(s.conn.QueryContext(context.Background(), text, args...))
+	for _, c := range r.Types {
 		precision, scale, _ := c.DecimalSize()
-		into[i], types = &fields[i], append(types, fmt.Sprint(c.DatabaseTypeName(), precision, scale))
+		types = append(types, fmt.Sprint(c.DatabaseTypeName(), precision, scale))
 	}
-	for rows.Next() {
-		if err := rows.Scan(into...); err != nil {
-			return nil, nil, err
-		}
-		line := make([]string, len(fields))
-		for i, f := range fields {
-			if line[i] = f.String; !f.Valid {
-				line[i] = "NULL"
-			}
-		}
-		lines = append(lines, strings.Join(line, "|"))
-	}
+	lines = r.Lines("|", "NULL")
 	slices.Sort(lines)
-	return types, lines, rows.Err()
+	return types, lines, err
 }
 
 func (s *session) rows(text string, args ...any) []string {

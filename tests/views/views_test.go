@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -66,8 +67,11 @@ func statements(t *testing.T, f *fixture) {
 	shown := strings.Split(s.rows("SHOW CREATE MATERIALIZED VIEW v")[0], "|")
 	require.Equal(t, "CREATE DEFINER=`root`@`%` SQL SECURITY DEFINER MATERIALIZED VIEW `v` "+query, shown[1])
 	require.Equal(t, "Europe/Berlin", shown[5])
-	require.Contains(t, s.rows("SHOW CREATE VIEW v")[0],
-		"CREATE ALGORITHM=TEMPTABLE DEFINER=`root`@`%` SQL SECURITY DEFINER VIEW `v` "+query)
+	require.Regexp(t, "CREATE ALGORITHM=TEMPTABLE DEFINER=`root`@`%` SQL SECURITY DEFINER \n"+
+		`/\*M!999999 scree MATERIALIZED \(.*time_zone='Europe/Berlin'.*\) \*/ `+regexp.QuoteMeta("VIEW `v` "+query),
+		s.rows("SHOW CREATE VIEW v")[0])
+	s.fails("CREATE MATERIALIZED (max_allowed_packet='1') VIEW w AS SELECT COUNT(*) FROM t", "1235")
+	s.fails("CREATE MATERIALIZED (time_zone='nowhere') VIEW w AS SELECT COUNT(*) FROM t", "1298")
 	require.Equal(t, "ready|2|3|1", s.status("v", "state, stored_rows, build_rows_read, stored_bytes > 0"))
 	s.fails(createTotal, "1050")
 	s.exec("CREATE MATERIALIZED VIEW IF NOT EXISTS v AS SELECT id FROM t", "DROP MATERIALIZED VIEW v", shown[1], "RENAME TABLE v TO w")

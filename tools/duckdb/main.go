@@ -1,7 +1,6 @@
 // Command duckdb wraps DuckDB in a process that benchmarks drive. It runs each input line as a SQL statement, reads the whole
 // result, and prints "ok" with the row count, or "error" with the message. If the line starts with "rows ", each row is printed
-// first, as "row" followed by its tab-separated fields, with NULL as \N. With -second, a second connection reads statements
-// from file descriptor 3 and replies on 4.
+// first, as "row" followed by its tab-separated fields, with NULL as \N.
 //
 // With -batch or -version it stands in for DuckDB's own program, whose releases reach conda-forge later than the Go module.
 package main
@@ -29,7 +28,6 @@ const lineMax = 1 << 20
 
 func main() {
 	file := flag.String("file", "", "database file; empty: in memory")
-	second := flag.Bool("second", false, "serve a second connection on file descriptors 3 and 4")
 	batch := flag.Bool("batch", false, "read and print as DuckDB's own program does; the argument is the database file")
 	version := flag.Bool("version", false, "print the version of DuckDB")
 	const implied = "ignored; for -batch"
@@ -50,26 +48,11 @@ func main() {
 	case *batch:
 		err = serveBatch(db, os.Stdin, os.Stdout, os.Stderr)
 	default:
-		err = run(db, *second)
+		err = serve(db, os.Stdin, os.Stdout)
 	}
 	if err := errors.Join(err, db.Close()); err != nil {
 		log.Fatal(err)
 	}
-}
-
-func run(db *sql.DB, second bool) error {
-	if !second {
-		return serve(db, os.Stdin, os.Stdout)
-	}
-	ended := make(chan error)
-	go func() {
-		out := os.NewFile(4, "replies")
-		ended <- errors.Join(serve(db, os.NewFile(3, "statements"), out), out.Close())
-	}()
-	if err := serve(db, os.Stdin, os.Stdout); err != nil {
-		return err
-	}
-	return <-ended
 }
 
 // serve runs the statements of in until its end.

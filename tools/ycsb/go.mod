@@ -1,6 +1,6 @@
 module github.com/scree-db/scree/tools/ycsb
 
-go 1.26
+go 1.27.0
 
 require (
 	cloud.google.com/go v0.103.0 // indirect

@@ -32,6 +32,8 @@ type Engine struct {
 	Version  string            `json:"version"`
 	Load     Millis            `json:"load_ms,omitempty"` // 0 if it had the rows already
 	Settings map[string]string `json:"settings"`
+	// Busy is the share of the CPU time of the client's machine that went to other work between the queries; nil: it is not known.
+	Busy *float64 `json:"busy,omitempty"`
 }
 
 // Machine is the setting that describes the machine of the client and of DuckDB.
@@ -128,8 +130,9 @@ func (r *Report) Err() (err error) {
 	return err
 }
 
-// Summary has the time of the first run, the shortest of the later ones, and the shortest of all.
-type Summary struct{ First, Warm, Best Millis }
+// Summary has the time of the first run, the shortest of the later ones, and the shortest of all. Slowest is the longest of
+// the later ones, if there are several.
+type Summary struct{ First, Warm, Best, Slowest Millis }
 
 // Summary summarizes the runs.
 func (r Result) Summary() (s Summary) {
@@ -138,6 +141,9 @@ func (r Result) Summary() (s Summary) {
 	}
 	if len(r.Times) > 1 {
 		s.Warm = slices.Min(r.Times[1:])
+	}
+	if len(r.Times) > 2 {
+		s.Slowest = slices.Max(r.Times[1:])
 	}
 	return s
 }
@@ -149,7 +155,7 @@ func (r *Report) Total(engine int) (total Summary) {
 			return Summary{}
 		}
 		s := q.Results[engine].Summary()
-		total = Summary{total.First + s.First, total.Warm + s.Warm, total.Best + s.Best}
+		total = Summary{total.First + s.First, total.Warm + s.Warm, total.Best + s.Best, total.Slowest + s.Slowest}
 	}
 	return total
 }

@@ -16,7 +16,7 @@ func sample() *Report {
 func TestComparisonHasTotalsOnlyForEqualWork(t *testing.T) {
 	r, err := Compare(sample(), sample())
 	require.NoError(t, err)
-	require.Equal(t, Summary{First: 31, Warm: 12, Best: 11}, r.Total(1))
+	require.Equal(t, Summary{First: 31, Warm: 12, Best: 11, Slowest: 23}, r.Total(1))
 	for message, change := range map[string]func(*Report){
 		"did not run":  func(r *Report) { r.Queries = r.Queries[:1] },
 		"b: different": func(r *Report) { r.Queries[1].Results[0].Digest = "z" },
@@ -37,9 +37,34 @@ func TestComparisonHasTotalsOnlyForEqualWork(t *testing.T) {
 	require.ErrorContains(t, err, "want the same set")
 }
 
+// A comparison shows the spread of each run, and which of them had a busy machine.
+func TestNoiseIsReported(t *testing.T) {
+	quiet, busy := sample(), sample()
+	quiet.Engines[0].Busy, busy.Engines[0].Busy = new(0.03), new(0.5)
+	quiet.Queries[0].Results[0].Times, quiet.Queries[1].Results[0].Times = []Millis{9, 0.1, 0.3}, []Millis{90, 11, 10}
+	require.Empty(t, quiet.Warnings())
+	text, err := busy.JSON()
+	require.NoError(t, err)
+	busy, err = Parse(text)
+	require.NoError(t, err)
+	r, err := Compare(quiet, busy)
+	require.NoError(t, err)
+	require.Equal(t, []string{
+		"the client's machine was busy: 50 % of its CPU time went to other work",
+		"new: the warm runs differ by a factor of 1.5 or more in a, b",
+	}, r.Warnings())
+	require.InDelta(t, 2, r.Queries[1].Spread(), 0)
+	page, err := r.HTML()
+	require.NoError(t, err)
+	for _, part := range []string{"machine was busy", "<td>3 %</td>", "0.91–2.00", `class="bad">20.0<`, "30.0 10.0 20.0"} {
+		require.Contains(t, string(page), part)
+	}
+	require.Zero(t, Result{Times: []Millis{5, 1}}.Summary().Spread(), "one warm run has no spread")
+}
+
 func TestHTMLEscapesText(t *testing.T) {
 	const text = "<b>é"
-	page, err := (&Report{Database: text, Engines: []Engine{{text, text, 1, map[string]string{text: text}}}, Queries: []Query{
+	page, err := (&Report{Database: text, Engines: []Engine{{text, text, 1, map[string]string{text: text}, nil}}, Queries: []Query{
 		{text, Failed, text, []Result{{SQL: text, Error: text, PlanError: text, Plan: []Operator{{ID: text, Details: text}}}}},
 	}}).HTML()
 	require.NoError(t, err)

@@ -123,13 +123,17 @@ func (r *Runner) Lines(ctx context.Context, engine int, text string) ([]string, 
 	return strings.Split(strings.TrimSuffix(printed, "\n"), "\n"), err
 }
 
-// Measure runs each query on the engines in turn.
+// Measure runs each query on the engines in turn. It pauses around each, to see whether the machine is busy.
 func (r *Runner) Measure(ctx context.Context) error {
 	if err := r.server.prepare(ctx, r.Set.Database, r.Limit); err != nil {
 		return err
 	}
 	r.answers = make([][2][]*answer.Result, len(r.Report.Queries))
+	meter := newBusyMeter(len(r.answers) + 1)
 	for i := range r.Report.Queries {
+		if err := meter.sample(ctx); err != nil {
+			return err
+		}
 		q := &r.Report.Queries[i]
 		label := fmt.Sprintf("running %s (%d of %d)", q.Name, i+1, len(r.answers))
 		if err := r.watch(label, nil, func() error { return r.measureQuery(ctx, i) }); err != nil {
@@ -141,7 +145,11 @@ func (r *Runner) Measure(ctx context.Context) error {
 			fmt.Fprintf(r.Progress, "%s %v ms\n", q.Name, math.Round(100*float64(q.Results[0].Summary().Best))/100)
 		}
 	}
-	return nil
+	err := meter.sample(ctx)
+	for e := range r.Report.Engines {
+		r.Report.Engines[e].Busy = meter.share()
+	}
+	return err
 }
 
 func (r *Runner) measureQuery(ctx context.Context, i int) error {

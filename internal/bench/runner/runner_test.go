@@ -52,6 +52,23 @@ func FuzzParseLiterals(f *testing.F) {
 	})
 }
 
+// Only the pauses count, and stolen time is busy.
+func TestBusyMeter(t *testing.T) {
+	readings := []string{
+		"", // another system
+		"cpu  10 0 10 100 5 0 0 0 7 0\ncpu0 1", "cpu  11 0 10 108 6 0 0 0 8 0\ncpu0 1",
+		"cpu  900 0 10 108 6 0 0 0 8 0\n", "cpu  902 1 11 109 6 0 0 5 8 0\n",
+	}
+	m := &busyMeter{stat: func() (text string) {
+		text, readings = readings[0], readings[1:]
+		return text
+	}}
+	for _, want := range []*float64{nil, new(0.1), new(0.5)} {
+		require.NoError(t, m.sample(t.Context()))
+		require.Equal(t, want, m.share())
+	}
+}
+
 func TestWarningsAreNoErrors(t *testing.T) {
 	for messages, want := range map[string]string{
 		"": "",

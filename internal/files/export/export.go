@@ -1,4 +1,5 @@
 // Package export writes the results of a MySQL connection as CSV, TSV, JSON, Markdown or Parquet, row by row and in bounded memory.
+// An Encoder writes the column batches of the executor as CSV or Parquet, with the same types and notations.
 package export
 
 import (

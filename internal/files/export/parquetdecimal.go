@@ -44,13 +44,18 @@ func newDecimalColumn(c Column, n arrowtype.Narrowing) *decimalColumn {
 // setPrecision must not increase the precision once there are values. These must fit.
 func (d *decimalColumn) setPrecision(digits int) {
 	d.precision = max(digits, d.scale, 1)
-	d.length = new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(d.precision)), nil).BitLen()/8 + 1
+	d.length = decimalLength(d.precision)
 	if d.precision > narrowDigits { // DuckDB 1.5 reads wrong values unless their length is a multiple of 8
 		d.length = (d.length + 7) &^ 7
 	}
 	for i, v := range d.list {
 		d.list[i] = v[len(v)-d.length:]
 	}
+}
+
+// decimalLength returns the number of bytes that hold every number of so many digits, with its sign.
+func decimalLength(digits int) int {
+	return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(digits)), nil).BitLen()/8 + 1
 }
 
 // declare returns the type of the column, given the values of the first row group. It narrows what Flight SQL does, unless one of

@@ -275,9 +275,11 @@ func (o *jsonWriter) End() error {
 }
 
 // uniqueNames returns the column names, with a numeric suffix on duplicates such as those that joins produce.
-func uniqueNames(columns []Column) []string {
-	taken := make(map[string]bool, len(columns))
-	out := columnNames(columns)
+func uniqueNames(columns []Column) []string { return numberDuplicates(columnNames(columns)) }
+
+// numberDuplicates changes and returns its argument.
+func numberDuplicates(out []string) []string {
+	taken := make(map[string]bool, len(out))
 	for i, name := range out {
 		for n := 1; taken[out[i]]; n++ {
 			out[i] = fmt.Sprintf("%s_%d", name, n)

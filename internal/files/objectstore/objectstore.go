@@ -23,12 +23,14 @@
 //	storage-class, sse, sse-kms-key-id   apply to the objects that are written
 //
 // If the URL has no credentials, they come from $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY, or else from the profile
-// $AWS_PROFILE in the shared files (~/.aws/credentials and config). Without credentials, requests are anonymous, which public
-// buckets accept. The instance metadata service is never queried. A server opens the URLs of its users through a Policy.
+// $AWS_PROFILE in the shared files (~/.aws/credentials and config), or else from the web identity in $AWS_WEB_IDENTITY_TOKEN_FILE.
+// Without credentials, requests are anonymous, which public buckets accept. The instance metadata service is never queried. A
+// server opens the URLs of its users through a Policy.
 package objectstore
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -60,6 +62,23 @@ type Store interface {
 type Object struct {
 	Name string
 	Size int64
+}
+
+// Size returns the size of an object that the process may read. store must be neither encrypted nor limited.
+func Size(ctx context.Context, store Store, name string) (size int64, err error) {
+	in, err := store.Get(ctx, name)
+	if err != nil {
+		return 0, err
+	}
+	switch in := in.(type) {
+	case *download:
+		size = in.size
+	case io.Seeker:
+		size, err = in.Seek(0, io.SeekEnd)
+	default:
+		err = fmt.Errorf("the size of %s in %s is unknown", name, store)
+	}
+	return size, errors.Join(err, in.Close())
 }
 
 // Open returns the Store for a location without accessing it. A directory need not exist.
@@ -99,6 +118,22 @@ func LocalPath(location string) (_ string, ok bool) {
 		return location, true
 	}
 	return rest, scheme == "file" || scheme == "local"
+}
+
+// CutParameters splits a URL that may have wildcards. A question mark begins the parameters if an equals sign follows it before the
+// next slash or question mark. Otherwise it is a wildcard.
+func CutParameters(pattern string) (path, parameters string) {
+	for at := 0; IsURL(pattern); {
+		n := strings.IndexByte(pattern[at:], '?')
+		if n < 0 {
+			break
+		}
+		at += n + 1
+		if n := strings.IndexAny(pattern[at:], "=/?"); n >= 0 && pattern[at+n] == '=' {
+			return pattern[:at-1], pattern[at:]
+		}
+	}
+	return pattern, ""
 }
 
 // Split splits the URL or path of an object into its location and its name within that location.

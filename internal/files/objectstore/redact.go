@@ -28,6 +28,13 @@ func MentionsCredentials(text string) bool {
 	return slices.ContainsFunc(secretParameters, func(name string) bool { return strings.Contains(text, name+"=") })
 }
 
+// HasCredentials reports whether a URL has a part that Redact hides. A question mark that no parameter follows is a wildcard.
+func HasCredentials(pattern string) bool {
+	path, _ := CutParameters(pattern)
+	parameters := pattern[len(path):]
+	return MentionsCredentials(pattern) || withoutUserinfo(path) != path || Redact(parameters) != parameters
+}
+
 // Redact returns a URL without its credentials. Mistyped URLs are logged too, so it accepts any separator between parameters and
 // hides every parameter that is not known to be public.
 func Redact(location string) string {

@@ -103,10 +103,21 @@ func (d *download) Close() error { return d.body.Close() }
 // List implements Store.
 func (b *bucket) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
-		l := &listing{b: b, prefix: b.prefix + prefix, yield: yield, seen: make(map[string]bool)}
+		for v, err := range b.Versions(ctx, prefix) {
+			if !yield(v.Object, err) {
+				return
+			}
+		}
+	}
+}
+
+// Versions implements Versioned.
+func (b *bucket) Versions(ctx context.Context, prefix string) iter.Seq2[Version, error] {
+	return func(yield func(Version, error) bool) {
+		l := &listing{b: b, prefix: b.prefix + prefix, requested: b.prefix + prefix, yield: yield, seen: make(map[string]bool)}
 		for !l.done {
 			if err := b.do(ctx, "list", prefix, func(c *client) error { return l.resume(ctx, c) }); err != nil {
-				yield(Object{}, err)
+				yield(Version{}, err)
 				return
 			}
 		}
@@ -117,9 +128,11 @@ func (b *bucket) List(ctx context.Context, prefix string) iter.Seq2[Object, erro
 type listing struct {
 	b      *bucket
 	prefix string
-	yield  func(Object, error) bool
-	seen   map[string]bool // keys
-	last   string          // key
+	// requested is prefix, or its folder if the service lists only folders, as Amazon's directory buckets do.
+	requested string
+	yield     func(Version, error) bool
+	seen      map[string]bool // keys
+	last      string          // key
 	// unsorted is set if the service does not list in key order, as with Amazon's directory buckets. It cannot continue after a key.
 	unsorted bool
 	done     bool
@@ -132,19 +145,24 @@ func (l *listing) resume(ctx context.Context, c *client) error {
 	if l.unsorted {
 		start = ""
 	}
-	for o := range c.ListObjectsIter(ctx, l.b.name, minio.ListObjectsOptions{Prefix: l.prefix, StartAfter: start, Recursive: true}) {
+	folder := l.prefix[:strings.LastIndexByte(l.prefix, '/')+1]
+	options := minio.ListObjectsOptions{Prefix: l.requested, StartAfter: start, Recursive: true}
+	for o := range c.ListObjectsIter(ctx, l.b.name, options) {
 		switch {
+		case l.requested != folder && minio.ToErrorResponse(o.Err).Code == "InvalidRequest":
+			l.requested = folder
+			return nil
 		case o.Err != nil && len(l.seen) > seen && isTransient(o.Err):
 			return nil
 		case o.Err != nil:
 			return o.Err
-		case !strings.HasPrefix(o.Key, l.prefix):
+		case !strings.HasPrefix(o.Key, l.requested):
 			return errNotS3
-		case l.seen[o.Key]:
+		case l.seen[o.Key], !strings.HasPrefix(o.Key, l.prefix):
 			continue
 		}
 		l.seen[o.Key], l.last, l.unsorted = true, o.Key, l.unsorted || o.Key < l.last
-		if !isFolderMarker(o.Key, o.Size) && !l.yield(Object{Name: o.Key[len(l.b.prefix):], Size: o.Size}, nil) {
+		if !isFolderMarker(o.Key, o.Size) && !l.yield(Version{Object{o.Key[len(l.b.prefix):], o.Size}, o.ETag}, nil) {
 			l.done = true
 			return nil
 		}

@@ -134,7 +134,7 @@ func TestStalledRequests(t *testing.T) {
 				return false
 			}
 			w.Header().Set("Content-Length", "10")
-			w.Header().Set("ETag", `"tag"`)
+			w.Header().Set("ETag", `"781e5e245d69b566979b86e28d23f2c7"`) // that of the object
 			w.Header().Set("Last-Modified", "Tue, 22 Dec 2026 10:00:00 GMT")
 			if !resumed {
 				_, _ = io.WriteString(w, "0123")
@@ -231,4 +231,26 @@ func TestServiceCorrectsRegionOfProfile(t *testing.T) {
 	mu.Lock()
 	defer mu.Unlock()
 	require.Equal(t, []string{"near", "far", "far"}, regions)
+}
+
+// Amazon's directory buckets refuse a prefix that does not end in a slash.
+func TestDirectoryBucket(t *testing.T) {
+	server, b := startBucket(t)
+	for _, name := range []string{"in/a1", "in/a2", "in/b1", "out/a1"} {
+		require.NoError(t, b.Put(t.Context(), name, func(w io.Writer) error { _, err := io.WriteString(w, name); return err }))
+	}
+	server.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		prefix := r.URL.Query().Get("prefix")
+		refuses := prefix != "" && !strings.HasSuffix(prefix, "/")
+		if refuses {
+			objectstoretest.WriteError(w, http.StatusBadRequest, "InvalidRequest")
+		}
+		return refuses
+	})
+	found, err := Match(t.Context(), b, "in/a*")
+	require.NoError(t, err)
+	require.Equal(t, []Object{{"in/a1", 5}, {"in/a2", 5}}, found)
+	size, err := Size(t.Context(), Below(b, "out/"), "a1")
+	require.NoError(t, err)
+	require.EqualValues(t, 6, size)
 }

@@ -133,7 +133,7 @@ func readService(p parameters) (s *service, err error) {
 }
 
 // findCredentials returns the credentials of the URL. If it has none, they are looked up in the environment and the shared
-// credentials file at the first request.
+// credentials file at the first request. A web identity applies if those have no keys either.
 func findCredentials(p parameters) (*credentials.Credentials, error) {
 	key, secret, token := p.pop("access-key"), p.pop("secret-access-key"), p.pop("session-token")
 	switch {
@@ -142,7 +142,12 @@ func findCredentials(p parameters) (*credentials.Credentials, error) {
 	case key != "" || secret != "" || token != "":
 		return nil, errors.New("credentials of an s3:// URL need both access-key and secret-access-key")
 	}
-	return credentials.NewChainCredentials([]credentials.Provider{new(credentials.EnvAWS), new(credentials.FileAWSCredentials)}), nil
+	keys := credentials.NewChainCredentials([]credentials.Provider{new(credentials.EnvAWS), new(credentials.FileAWSCredentials)})
+	identity, err := identityCredentials()
+	if (identity != nil || err != nil) && isAnonymous(keys) {
+		return identity, err
+	}
+	return keys, nil
 }
 
 // isAnonymous reports whether creds is known to have no keys.

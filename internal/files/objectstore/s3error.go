@@ -57,8 +57,11 @@ func withoutResponse(err error) error {
 		answer  minio.ErrorResponse
 		network *net.OpError
 		cert    *tls.CertificateVerificationError
+		noKeys  *identityError
 	)
 	switch {
+	case errors.As(err, &noKeys):
+		return noKeys
 	case errors.As(err, &answer) && answer.StatusCode != 0:
 		e := &serviceError{status: answer.StatusCode}
 		// The client makes up codes for responses that are no error document. Only that for a missing object is of use.

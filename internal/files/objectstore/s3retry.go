@@ -96,6 +96,9 @@ var (
 
 // isTransient reports whether repeating a request that failed with err may succeed.
 func isTransient(err error) bool {
+	if failed, ok := errors.AsType[*identityError](err); ok {
+		return failed.isTransient()
+	}
 	var answer minio.ErrorResponse
 	if errors.As(err, &answer) { // the status is 0 if the client has rejected a response
 		return slices.Contains(transientStatuses, answer.StatusCode) ||

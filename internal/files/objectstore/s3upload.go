@@ -16,7 +16,8 @@ const (
 	// partBytes is the part size of multipart uploads. One part is in memory at a time. S3 accepts at most 10,000 parts.
 	partBytes = 16 << 20
 	// abortTimeout bounds the removal of the parts of a failed upload.
-	abortTimeout = time.Minute
+	// That of a cancelled one has cancelledTimeout, because a client is waiting for it.
+	abortTimeout, cancelledTimeout = time.Minute, 5 * time.Second
 )
 
 // Put implements Store.
@@ -45,6 +46,8 @@ type upload struct {
 	id    string // of the multipart upload, once it has begun
 	parts []minio.CompletePart
 	err   error // of the first part that failed
+	// exclusive makes the upload fail if the object exists.
+	exclusive bool
 }
 
 // Write implements io.Writer.
@@ -90,29 +93,42 @@ func (u *upload) sendPart() error {
 }
 
 func (u *upload) finish() error {
+	if u.err == nil && u.id != "" {
+		u.err = u.sendPart()
+	}
+	return u.commit()
+}
+
+// commit creates the object: from the parts that have been sent, or else from the buffer.
+func (u *upload) commit() error {
 	if u.err != nil {
 		return u.err
 	}
-	if u.id == "" {
-		data, sum := u.buf.Bytes(), u.checksum()
-		return u.b.do(u.ctx, "write", u.name, func(c *client) error {
-			_, err := c.PutObject(u.ctx, u.b.name, u.key(), bytes.NewReader(data), int64(len(data)), sum, "", u.b.put)
-			return err
-		})
+	o := u.b.put
+	if u.id != "" {
+		o = minio.PutObjectOptions{ServerSideEncryption: u.b.put.ServerSideEncryption}
 	}
-	if err := u.sendPart(); err != nil {
-		return err
+	if u.exclusive {
+		o.SetMatchETagExcept("*")
 	}
-	return u.b.do(u.ctx, "write", u.name, func(c *client) error {
-		o := minio.PutObjectOptions{ServerSideEncryption: u.b.put.ServerSideEncryption}
-		_, err := c.CompleteMultipartUpload(u.ctx, u.b.name, u.key(), u.id, u.parts, o)
+	data, sum := u.buf.Bytes(), u.checksum()
+	return u.b.do(u.ctx, "write", u.name, func(c *client) (err error) {
+		if u.id == "" {
+			_, err = c.PutObject(u.ctx, u.b.name, u.key(), bytes.NewReader(data), int64(len(data)), sum, "", o)
+		} else {
+			_, err = c.CompleteMultipartUpload(u.ctx, u.b.name, u.key(), u.id, u.parts, o)
+		}
 		return err
 	})
 }
 
 // abort removes the parts, even if the context is done.
 func (u *upload) abort() error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(u.ctx), abortTimeout)
+	timeout := abortTimeout
+	if u.ctx.Err() != nil {
+		timeout = cancelledTimeout
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(u.ctx), timeout)
 	defer cancel()
 	return u.b.do(ctx, "abort the upload of", u.name, func(c *client) error {
 		return c.AbortMultipartUpload(ctx, u.b.name, u.key(), u.id)

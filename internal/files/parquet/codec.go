@@ -29,14 +29,14 @@ func (d *decompressor) close() {
 
 var errSize = errors.New("the size differs from the page header's")
 
-// decompress returns the contents of a page, which must have the given size.
-func (d *decompressor) decompress(codec format.CompressionCodec, data []byte, size int) (out []byte, err error) {
+// decompress returns the contents of a page, which must fill out.
+func (d *decompressor) decompress(codec format.CompressionCodec, data, out []byte) (_ []byte, err error) {
+	size := len(out)
 	if codec == format.Uncompressed {
 		return data, nil
 	} else if size == 0 {
 		return nil, nil
 	}
-	out = make([]byte, size)
 	switch codec {
 	case format.Snappy:
 		var n int
@@ -57,7 +57,7 @@ func (d *decompressor) decompress(codec format.CompressionCodec, data []byte, si
 				return nil, err
 			}
 		}
-		if out, err = d.zstd.DecodeAll(data, out[:0]); err == nil && len(out) != size {
+		if out, err = d.zstd.DecodeAll(data, out[:0:size]); err == nil && len(out) != size {
 			err = errSize
 		}
 	case format.Lz4: // Hadoop's framing, but some writers left it out

@@ -1,11 +1,8 @@
 package parquet
 
 import (
-	"bufio"
-	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"math/bits"
 
 	"github.com/parquet-go/parquet-go/format"
@@ -23,31 +20,19 @@ type Column struct {
 
 	decoder
 	node   *Node
-	r      *bufio.Reader
-	size   int64 // of the file from the column's start
+	source Source
 	codec  format.CompressionCodec
-	codecs *decompressor
-	memory *int // bytes that the columns of the row group hold
-	page   int  // bytes of the current page
+	pages  *Pages
+	// buffer holds the current page after decompression.
+	buffer []byte
 
 	left, leftInPage         int64 // entries after the current one
 	repetitions, definitions integers
 	values                   values
-	dictionary               [][]byte
-}
-
-func (f *File) openColumn(n *Node, chunk *columnChunk, codecs *decompressor, memory *int) (*Column, error) {
-	if chunk.FilePath != "" {
-		return nil, errors.New("the Parquet file has only metadata: import the files that it refers to")
-	}
-	meta, start := &chunk.MetaData, chunk.start()
-	if start < 0 || start > f.size {
-		return nil, damaged("column %q is outside the file", n.Name)
-	}
-	// The number of entries ends the column, because some writers state a size that is too small.
-	c := &Column{node: n, size: f.size - start, codec: meta.Codec, codecs: codecs, memory: memory, left: meta.NumValues}
-	c.r = bufio.NewReaderSize(io.NewSectionReader(f.r, start, c.size), 512)
-	return c, c.Next()
+	dictionary               Values
+	// encoded, encoding and levels are the values of the current page and, if they are in RLE, its definition levels.
+	encoded, levels []byte
+	encoding        format.Encoding
 }
 
 // Next advances to the next entry.
@@ -90,31 +75,27 @@ func (c *Column) nextLevel(levels integers, highest int) int {
 	return int(level)
 }
 
-// hold accounts for memory that the column keeps.
-func (c *Column) hold(size int) error {
-	if *c.memory += size; *c.memory > memoryMax {
-		return fmt.Errorf("more than %d MiB of Parquet pages at a time are not supported", memoryMax>>20)
+func (c *Column) readPage() error {
+	var h format.PageHeader
+	if err := c.readHeader(&h); err != nil {
+		return err
+	}
+	return c.readBody(&h)
+}
+
+func (c *Column) readHeader(h *format.PageHeader) error {
+	if err := c.source.header(h); err != nil {
+		return err
+	}
+	if h.CompressedPageSize < 0 || h.UncompressedPageSize < 0 {
+		return damaged("invalid page size")
 	}
 	return nil
 }
 
-func (c *Column) readPage() error {
-	var h format.PageHeader
-	if err := decodeThrift(c.r, c.size, &h); err != nil {
-		return damaged("page header: %v", err)
-	}
-	if h.CompressedPageSize < 0 || int64(h.CompressedPageSize) > c.size || h.UncompressedPageSize < 0 {
-		return damaged("invalid page size")
-	}
-	size := int(max(h.CompressedPageSize, h.UncompressedPageSize))
-	if err := c.hold(size - c.page); err != nil {
-		return err
-	}
-	c.page = size
-	data := make([]byte, h.CompressedPageSize)
-	if _, err := io.ReadFull(c.r, data); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return damaged("a page is truncated")
-	} else if err != nil {
+func (c *Column) readBody(h *format.PageHeader) error {
+	data, err := c.source.body(int(h.CompressedPageSize), c.pages)
+	if err != nil {
 		return err
 	}
 	if h.CRC != 0 && uint32(h.CRC) != crc32.ChecksumIEEE(data) {
@@ -122,35 +103,54 @@ func (c *Column) readPage() error {
 	}
 	switch {
 	case h.Type == format.DictionaryPage && h.DictionaryPageHeader.Valid:
-		c.page = 0 // the dictionary stays
-		return c.readDictionary(&h, data)
+		return c.readDictionary(h, data)
 	case h.Type == format.DataPage && h.DataPageHeader.Valid && h.DataPageHeader.V.NumValues >= 0:
-		return c.startPageV1(&h, data)
+		return c.startPageV1(h, data)
 	case h.Type == format.DataPageV2 && h.DataPageHeaderV2.Valid && h.DataPageHeaderV2.V.NumValues >= 0:
-		return c.startPageV2(&h, data)
+		return c.startPageV2(h, data)
 	case h.Type == format.IndexPage:
 		return nil
 	}
 	return damaged("invalid page header")
 }
 
-func (c *Column) readDictionary(h *format.PageHeader, data []byte) error {
-	const sliceSize = 24
-	data, err := c.codecs.decompress(c.codec, data, int(h.UncompressedPageSize))
+// decompress returns the contents of a page, which are valid until the next one is read.
+func (c *Column) decompress(data []byte, size int) ([]byte, error) {
+	if c.codec == format.Uncompressed {
+		return data, nil
+	}
+	if err := c.pages.resize(&c.buffer, size); err != nil {
+		return nil, err
+	}
+	return c.pages.codecs.decompress(c.codec, data, c.buffer)
+}
+
+func (c *Column) readDictionary(h *format.PageHeader, data []byte) (err error) {
+	if c.dictionary.Len > 0 {
+		return damaged("it has two dictionaries")
+	}
+	if c.codec == format.Uncompressed { // the source may reuse its buffer
+		err = c.pages.resize(&c.buffer, len(data))
+		data = c.buffer[:copy(c.buffer, data)]
+	} else {
+		data, err = c.decompress(data, int(h.UncompressedPageSize))
+	}
 	if err != nil {
 		return err
 	}
+	c.buffer = nil // the dictionary keeps it
 	n := int(h.DictionaryPageHeader.V.NumValues)
-	if n < 0 || n > len(data)*8 {
+	if n < 0 || n > len(data)*8 || n > len(data) && c.node.Type.V != format.Boolean {
 		return damaged("invalid dictionary size")
 	}
-	if err := c.hold(n * sliceSize); err != nil {
+	const entryBytes = 8
+	if err := c.pages.Hold(n * entryBytes); err != nil {
 		return err
 	}
-	c.dictionary = make([][]byte, n)
-	next := c.plainValues(data, c.node)
-	for i := 0; i < n && c.err == nil; i++ {
-		c.dictionary[i] = next()
+	if c.node.Type.V == format.Boolean {
+		c.collect(&c.dictionary, c.plainValues(data, c.node), n)
+	} else {
+		c.cutPlain(&c.dictionary, &data, c.node.width(), n)
 	}
 	return c.err
 }
@@ -158,14 +158,14 @@ func (c *Column) readDictionary(h *format.PageHeader, data []byte) error {
 func levelWidth(highest int) int { return bits.Len(uint(highest)) }
 
 func (c *Column) startPageV1(h *format.PageHeader, data []byte) (err error) {
-	if data, err = c.codecs.decompress(c.codec, data, int(h.UncompressedPageSize)); err != nil {
+	if data, err = c.decompress(data, int(h.UncompressedPageSize)); err != nil {
 		return err
 	}
 	v1 := &h.DataPageHeader.V
 	c.leftInPage = int64(v1.NumValues)
 	c.repetitions = c.cutLevels(&data, c.node.Repetition, v1.RepetitionLevelEncoding)
 	c.definitions = c.cutLevels(&data, c.node.Definition, v1.DefinitionLevelEncoding)
-	c.values = c.decodeValues(data, v1.Encoding)
+	c.encoded, c.encoding, c.values = data, v1.Encoding, c.decodeValues(data, v1.Encoding)
 	return c.err
 }
 
@@ -174,9 +174,11 @@ func (c *Column) cutLevels(data *[]byte, highest int, e format.Encoding) integer
 	switch width := levelWidth(highest); {
 	case highest == 0:
 	case e == format.BitPacked:
+		c.levels = nil
 		return c.bigEndianBits(c.cut(data, int((c.leftInPage*int64(width)+7)/8)), width)
 	case e == format.RLE:
-		return c.hybridIntegers(c.cutPrefixed(data), width)
+		c.levels = c.cutPrefixed(data)
+		return c.hybridIntegers(c.levels, width)
 	default:
 		c.fail(damaged("invalid levels"))
 	}
@@ -192,12 +194,13 @@ func (c *Column) startPageV2(h *format.PageHeader, data []byte) (err error) {
 	}
 	c.leftInPage = int64(v2.NumValues)
 	c.repetitions = c.hybridIntegers(data[:middle], levelWidth(c.node.Repetition))
-	c.definitions = c.hybridIntegers(data[middle:end], levelWidth(c.node.Definition))
+	c.levels = data[middle:end]
+	c.definitions = c.hybridIntegers(c.levels, levelWidth(c.node.Definition))
 	if data = data[end:]; !v2.IsCompressed.Valid || v2.IsCompressed.V {
-		if data, err = c.codecs.decompress(c.codec, data, int(h.UncompressedPageSize)-end); err != nil {
+		if data, err = c.decompress(data, int(h.UncompressedPageSize)-end); err != nil {
 			return err
 		}
 	}
-	c.values = c.decodeValues(data, v2.Encoding)
+	c.encoded, c.encoding, c.values = data, v2.Encoding, c.decodeValues(data, v2.Encoding)
 	return c.err
 }

@@ -21,6 +21,9 @@ func (f *File) checkSingleFile(footerStart int64) error {
 			end = max(end, chunk.start()+chunk.MetaData.CompressedSize)
 		}
 	}
+	if footerStart-end < end-int64(len(boundary)) { // too little for the rest of one file and another of this size: indexes
+		return nil
+	}
 	buffer := make([]byte, stride+len(boundary))
 	for at := end; at < footerStart; at += stride {
 		n, err := f.r.ReadAt(buffer[:min(int64(len(buffer)), footerStart-at)], at)

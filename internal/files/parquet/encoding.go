@@ -55,7 +55,10 @@ func (d *decoder) cutVarint(data *[]byte) int64 {
 	return v
 }
 
-var errShort = damaged("a page ends before its last value")
+var (
+	errShort   = damaged("a page ends before its last value")
+	errNoEntry = damaged("a value is not in the dictionary")
+)
 
 // decodeValues returns nil if it fails.
 func (c *Column) decodeValues(data []byte, e format.Encoding) values {
@@ -65,7 +68,7 @@ func (c *Column) decodeValues(data []byte, e format.Encoding) values {
 	case e == format.Plain:
 		return c.plainValues(data, c.node)
 	case (e == format.PlainDictionary || e == format.RLEDictionary) && data[0] <= 32: //nolint:staticcheck // old files use it
-		return c.lookUp(c.dictionary, c.hybridIntegers(data[1:], int(data[0])))
+		return c.lookUp(&c.dictionary, c.hybridIntegers(data[1:], int(data[0])))
 	case e == format.RLE && t == format.Boolean:
 		return c.lookUp(booleans, c.hybridIntegers(c.cutPrefixed(&data), 1))
 	case e == format.DeltaBinaryPacked && (t == format.Int32 || t == format.Int64):
@@ -84,7 +87,7 @@ func (c *Column) decodeValues(data []byte, e format.Encoding) values {
 	return nil
 }
 
-var booleans = [][]byte{{0}, {1}}
+var booleans = &Values{Len: 2, Width: 1, Data: []byte{0, 1}}
 
 func (d *decoder) plainValues(data []byte, n *Node) values {
 	switch width := n.width(); {
@@ -98,12 +101,12 @@ func (d *decoder) plainValues(data []byte, n *Node) values {
 	}
 }
 
-func (d *decoder) lookUp(dictionary [][]byte, indexes integers) values {
+func (d *decoder) lookUp(dictionary *Values, indexes integers) values {
 	return func() []byte {
-		if i := indexes(); i < uint64(len(dictionary)) {
-			return dictionary[i]
+		if i := indexes(); i < uint64(dictionary.Len) {
+			return dictionary.At(int(i))
 		}
-		d.fail(damaged("a value is not in the dictionary"))
+		d.fail(errNoEntry)
 		return nil
 	}
 }
@@ -135,6 +138,11 @@ func (d *decoder) readBits(b *bitReader, width int) (v uint64) {
 		d.fail(errShort)
 		return 0
 	}
+	if at := b.at / 8; width <= 56 && at+8 <= len(b.data) {
+		v = binary.LittleEndian.Uint64(b.data[at:]) >> (b.at % 8) & (1<<width - 1)
+		b.at += width
+		return v
+	}
 	for have := 0; have < width; {
 		n := min(8-b.at%8, width-have)
 		v |= uint64(b.data[b.at/8]>>(b.at%8)) & (1<<n - 1) << have
@@ -150,29 +158,6 @@ func (d *decoder) bigEndianBits(data []byte, width int) integers {
 		reversed.data[i] = bits.Reverse8(b)
 	}
 	return func() uint64 { return bits.Reverse64(d.readBits(&reversed, width)) >> (64 - width) }
-}
-
-// hybridIntegers decodes RLE: a sequence of runs of one value and of bit-packed groups of eight.
-func (d *decoder) hybridIntegers(data []byte, width int) integers {
-	var left, value uint64
-	var packed bool
-	var run bitReader
-	return func() uint64 {
-		for left == 0 && d.err == nil {
-			header, size := d.cutUvarint(&data, 1<<33), (width+7)/8
-			if left, packed = uint64(header>>1), header&1 == 1; packed {
-				size, left = int(left)*width, left*8
-			}
-			// Writers may omit the padding of the last group.
-			if run = (bitReader{data: d.cut(&data, min(size, len(data)))}); !packed {
-				value = d.readBits(&run, size*8)
-			}
-		}
-		if left--; packed {
-			return d.readBits(&run, width)
-		}
-		return value
-	}
 }
 
 // deltaReader decodes DELTA_BINARY_PACKED: a first value, then blocks of differences. Each block has a smallest difference and

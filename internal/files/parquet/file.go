@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
 )
 
@@ -40,6 +41,8 @@ type File struct {
 	r      io.ReaderAt
 	size   int64
 	groups []rowGroup
+	// schema is the metadata without the row groups.
+	schema fileMetadata
 }
 
 // Node is a column or a group of the schema.
@@ -92,18 +95,8 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 	if err := decodeThrift(bytes.NewReader(footer), length, &annotated); err != nil {
 		return nil, damaged("metadata: %v", err)
 	}
-	nodes := make([]Node, len(meta.Schema))
-	for i := range nodes {
-		hasType := i < len(annotated.Schema) && annotated.Schema[i].LogicalType != nil
-		nodes[i] = Node{SchemaElement: &meta.Schema[i], UnknownType: hasType && meta.Schema[i].LogicalType.Value == nil}
-	}
-	root, err := f.readNode(&nodes, nil, 0)
-	if err != nil {
+	if err := f.readSchema(&meta, &annotated); err != nil {
 		return nil, err
-	}
-	f.Fields, f.Metadata, f.CreatedBy = root.Children, make(map[string]string), meta.CreatedBy
-	for _, p := range meta.Properties {
-		f.Metadata[p.Key] = p.Value
 	}
 	for _, group := range f.groups {
 		f.NumRows += group.NumRows
@@ -112,6 +105,24 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 		return nil, damaged("its row groups have %d of %d rows", f.NumRows, meta.NumRows)
 	}
 	return f, nil
+}
+
+func (f *File) readSchema(meta *fileMetadata, annotated *annotations) error {
+	nodes := make([]Node, len(meta.Schema))
+	for i := range nodes {
+		hasType := i < len(annotated.Schema) && annotated.Schema[i].LogicalType != nil
+		nodes[i] = Node{SchemaElement: &meta.Schema[i], UnknownType: hasType && meta.Schema[i].LogicalType.Value == nil}
+	}
+	root, err := f.readNode(&nodes, nil, 0)
+	if err != nil {
+		return err
+	}
+	f.Fields, f.Metadata, f.CreatedBy, f.schema = root.Children, make(map[string]string), meta.CreatedBy, *meta
+	f.schema.RowGroups = nil
+	for _, p := range meta.Properties {
+		f.Metadata[p.Key] = p.Value
+	}
+	return nil
 }
 
 // readNode removes a node and its descendants from the flattened schema.
@@ -171,24 +182,36 @@ func (n *Node) width() int {
 // Rows calls fn for each row. fn must advance every column past the row's values. The columns are in the order of the schema's
 // leaves.
 func (f *File) Rows(fn func(columns []*Column) error) error {
-	var codecs decompressor
-	defer codecs.close()
-	for _, group := range f.groups {
-		if len(group.Columns) != len(f.Leaves) || group.NumRows < 0 {
-			return damaged("a row group does not match the schema")
+	var pages Pages
+	defer pages.Close()
+	for g := range f.groups {
+		group, err := f.Group(g)
+		if err != nil {
+			return err
 		}
-		if group.NumRows == 0 || len(f.Leaves) == 0 {
+		if group.Rows == 0 || len(f.Leaves) == 0 {
 			continue
 		}
-		columns, memory := make([]*Column, len(f.Leaves)), new(int)
-		for i := range columns {
-			var err error
-			if columns[i], err = f.openColumn(f.Leaves[i], &group.Columns[i], &codecs, memory); err != nil {
+		pages.Reset()
+		columns := make([]*Column, len(f.Leaves))
+		for i, chunk := range group.Chunks {
+			chunk.Size = f.size - chunk.Start // the number of entries ends the column
+			if columns[i], err = pages.Column(f.Leaves[i], chunk, Streamed(f.r, chunk, 512)); err != nil {
 				return err
 			}
 		}
-		if err := eachRow(group.NumRows, columns, fn); err != nil {
+		if err := eachRow(group.Rows, columns, fn); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// CheckRowEnd returns an error unless the columns are at the start of a row, or at their ends if that is expected.
+func CheckRowEnd(columns []*Column, last bool) error {
+	for _, c := range columns {
+		if c.Done != last || c.Repetition != 0 {
+			return damaged("column %q does not have as many rows as its row group", c.node.Name)
 		}
 	}
 	return nil
@@ -196,16 +219,24 @@ func (f *File) Rows(fn func(columns []*Column) error) error {
 
 func eachRow(rows int64, columns []*Column, fn func([]*Column) error) error {
 	for ; ; rows-- {
-		for _, c := range columns {
-			if c.Done != (rows == 0) || c.Repetition != 0 {
-				return damaged("column %q does not have as many rows as its row group", c.node.Name)
-			}
-		}
-		if rows == 0 {
-			return nil
+		if err := CheckRowEnd(columns, rows == 0); err != nil || rows == 0 {
+			return err
 		}
 		if err := fn(columns); err != nil {
 			return err
 		}
 	}
+}
+
+func (n *Node) isUnsigned() bool {
+	if t, ok := n.LogicalType.Value.(*format.IntType); ok {
+		return !t.IsSigned
+	}
+	return n.ConvertedType.Valid && n.ConvertedType.V >= deprecated.Uint8 && n.ConvertedType.V <= deprecated.Uint64
+}
+
+// IsDecimal reports whether the node is annotated as a decimal.
+func (n *Node) IsDecimal() bool {
+	_, ok := n.LogicalType.Value.(*format.DecimalType)
+	return ok || n.ConvertedType.Valid && n.ConvertedType.V == deprecated.Decimal
 }

@@ -33,9 +33,9 @@ type row struct {
 // values returns the row as its columns return it.
 func (r row) values() [][]byte {
 	long := func(n uint64) []byte { return binary.LittleEndian.AppendUint64(nil, n) }
-	flag, plain := booleans[0], []byte(nil)
+	flag, plain := booleans.At(0), []byte(nil)
 	if r.Flag {
-		flag = booleans[1]
+		flag = booleans.At(1)
 	}
 	if r.Plain != nil {
 		plain = long(uint64(*r.Plain))
@@ -114,7 +114,7 @@ func TestLZ4Framings(t *testing.T) {
 	require.NoError(t, err)
 	frame := append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(len(want))), uint32(n)), block[:n]...)
 	for data, times := range map[string]int{string(block[:n]): 1, string(frame): 1, string(frame) + string(frame): 2} {
-		got, err := new(decompressor).decompress(format.Lz4, []byte(data), times*len(want))
+		got, err := new(decompressor).decompress(format.Lz4, []byte(data), make([]byte, times*len(want)))
 		require.NoError(t, err)
 		require.Equal(t, bytes.Repeat(want, times), got)
 	}
@@ -171,7 +171,7 @@ func FuzzValues(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, encoding, physical uint8) {
 		n := &Node{SchemaElement: new(format.SchemaElement)}
 		n.Type.V, n.TypeLength.V = format.Type(physical%8), 4
-		c := Column{node: n, dictionary: [][]byte{make([]byte, n.width())}}
+		c := Column{node: n, dictionary: Values{1, n.width(), make([]byte, n.width()), []int32{0}, []int32{0}}}
 		next := c.decodeValues(data, format.Encoding(encoding))
 		for i := 0; i < 1000 && c.err == nil; i++ {
 			if value := next(); c.err == nil && n.width() > 0 {
@@ -187,4 +187,26 @@ func TestConcatenatedFilesAreRefused(t *testing.T) {
 	two := bytes.Repeat(one, 2)
 	_, err := Open(bytes.NewReader(two), int64(len(two)))
 	require.ErrorIs(t, err, errConcatenated)
+}
+
+// Reading and skipping in runs agrees with reading one value at a time.
+func FuzzHybrid(f *testing.F) {
+	f.Add(append([]byte{0x06, 0x05, 0x41}, bytes.Repeat([]byte("scree"), 40)...), uint8(5), uint8(3), uint8(77))
+	f.Add([]byte{0x03, 0x10, 0x02}, uint8(0), uint8(0), uint8(9))
+	f.Fuzz(func(t *testing.T, data []byte, width, skipped, step uint8) {
+		var single, bulk decoder
+		next, h := single.hybridIntegers(data, int(width%33)), hybrid{decoder: &bulk, data: data, width: int(width % 33)}
+		for range 4 {
+			want, got := make([]int32, int(skipped)+int(step)), make([]int32, step)
+			for i := range want {
+				want[i] = int32(next())
+			}
+			h.skip(int(skipped))
+			if h.read(got); single.err != nil {
+				return
+			}
+			require.NoError(t, bulk.err)
+			require.Equal(t, want[skipped:], got)
+		}
+	})
 }

@@ -20,6 +20,7 @@ type fileMetadata struct {
 		Value string `thrift:"2,optional"`
 	} `thrift:"5,optional"`
 	CreatedBy  string                     `thrift:"6,optional"`
+	Orders     []columnOrder              `thrift:"7,optional"`
 	Encryption format.EncryptionAlgorithm `thrift:"8,optional"`
 }
 
@@ -28,6 +29,10 @@ type annotations struct {
 	Schema []struct {
 		LogicalType *struct{} `thrift:"10,optional"`
 	} `thrift:"2,required"`
+}
+
+type columnOrder struct {
+	ByType *struct{} `thrift:"1,optional"`
 }
 
 type rowGroup struct {
@@ -43,7 +48,18 @@ type columnChunk struct {
 		CompressedSize       int64                   `thrift:"7,optional"`
 		DataPageOffset       int64                   `thrift:"9,required"`
 		DictionaryPageOffset int64                   `thrift:"11,optional"`
+		UncompressedSize     int64                   `thrift:"6,optional"`
+		Statistics           statistics              `thrift:"12,optional"`
 	} `thrift:"3,optional"`
+}
+
+type statistics struct {
+	SignedMax []byte             `thrift:"1,optional"`
+	SignedMin []byte             `thrift:"2,optional"`
+	Nulls     thrift.Null[int64] `thrift:"3,optional"`
+	Distinct  int64              `thrift:"4,optional"`
+	Max       []byte             `thrift:"5,optional"`
+	Min       []byte             `thrift:"6,optional"`
 }
 
 // start returns the file offset of the chunk's first page.

@@ -134,6 +134,10 @@ var aeadSuites = []uint16{
 	tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256, tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
 }
 
+func serverConfig(pair tls.Certificate) *tls.Config {
+	return &tls.Config{MinVersion: tls.VersionTLS12, CipherSuites: aeadSuites, Certificates: []tls.Certificate{pair}}
+}
+
 // load returns the server configuration and the time at which it expires.
 func (f Files) load() (cfg *tls.Config, expiry time.Time, err error) {
 	if f.Cert == "" || f.Key == "" {
@@ -143,8 +147,7 @@ func (f Files) load() (cfg *tls.Config, expiry time.Time, err error) {
 	if err != nil {
 		return nil, expiry, fmt.Errorf("certificate %s with key %s: %w", f.Cert, f.Key, err)
 	}
-	cfg = &tls.Config{MinVersion: tls.VersionTLS12, CipherSuites: aeadSuites, Certificates: []tls.Certificate{pair}}
-	expiry = pair.Leaf.NotAfter
+	cfg, expiry = serverConfig(pair), pair.Leaf.NotAfter
 	if f.CA == "" {
 		return cfg, expiry, nil
 	}

@@ -29,6 +29,12 @@ func (c *Client) KeepStore(ctx context.Context, id uint64) error {
 	return c.update(ctx, http.MethodPost, pdhttp.StoreByID(id)+"/state", url.Values{"state": {"Up"}}, nil)
 }
 
+// RestartingStores returns the stores that were stopped gracefully, and are still away or have only just returned.
+func (c *Client) RestartingStores(ctx context.Context) (ids []uint64, err error) {
+	err = c.exchange(ctx, http.MethodGet, "stores/restarting", nil, nil, &ids)
+	return ids, err
+}
+
 // LeaderlessRegions counts the regions that have a replica on the given store and no leader.
 func (c *Client) LeaderlessRegions(ctx context.Context, store uint64) (n int, err error) {
 	var doc pdhttp.RegionsInfo

@@ -73,7 +73,7 @@ type Upgrade struct {
 // Blocker is a process that prevents a finalization.
 type Blocker struct {
 	Process string `json:"process"`
-	Address string `json:"address"` // empty for a store that has not registered
+	Address string `json:"address"` // empty for a process that has not registered
 	Reason  string `json:"reason"`
 }
 
@@ -91,6 +91,7 @@ func (c *Client) Upgrade(ctx context.Context) (u Upgrade, err error) {
 }
 
 // FinalizeUpgrade raises the cluster version, which cannot be undone. It fails while a member may run an earlier release.
+// Finalized is set once all gateways use that version. Until then, Blockers has the others, and the caller should call again.
 func (c *Client) FinalizeUpgrade(ctx context.Context) (u Upgrade, err error) {
 	if err = c.exchange(ctx, http.MethodPost, "upgrade/finalize", nil, nil, &u); err == nil {
 		c.features.Advance(u.Version)

@@ -30,7 +30,7 @@ func (p planner) followWorkload(r *cluster.Region, store uint64) *operator {
 	switch from, peer := r.Leader.StoreId, r.PeerOn(store); {
 	case from == store:
 	case peer != nil && p.mayTransfer(from, store):
-		return deferrableTransfer(affinityDesc, peer)
+		return transferLeader(affinityDesc, peer)
 	case peer == nil && p.isHealthy(r) && p.mayMove(r, store):
 		return p.moveReplica(affinityDesc, from, store)
 	}

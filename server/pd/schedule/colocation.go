@@ -172,7 +172,7 @@ func (p planner) joinGroup(r *cluster.Region, t *target) *operator {
 		if !p.mayTransfer(from, t.leader) {
 			return nil
 		}
-		return deferrableTransfer(colocateDesc, r.PeerOn(t.leader))
+		return transferLeader(colocateDesc, r.PeerOn(t.leader))
 	}
 	if !p.isHealthy(r) || p.isPaused(BalanceRegion) {
 		return nil

@@ -42,7 +42,7 @@ func (p planner) balanceLeader(r *cluster.Region) *operator {
 	if p.stats().leaders.gain(r.Weight(), leaderWeight(r.Leader.StoreId), leaderWeight(to.StoreId)) <= 0 {
 		return nil
 	}
-	return deferrableTransfer("balance-leader", to)
+	return transferLeader("balance-leader", to)
 }
 
 // successor returns the eligible follower whose store has the lowest leader weight, or nil if there is none. It prefers a follower

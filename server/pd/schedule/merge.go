@@ -30,7 +30,7 @@ func (p planner) mergeRegion(r *cluster.Region) (op *operator, hasTarget bool) {
 	case !onSameStores(r.Meta, t.Meta):
 		op = p.colocate(r, t)
 	case r.Leader.StoreId != t.Leader.StoreId:
-		op = deferrableTransfer("merge-region", r.PeerOn(t.Leader.StoreId))
+		op = transferLeader("merge-region", r.PeerOn(t.Leader.StoreId))
 		op.into = t.Meta.Id
 	default:
 		op = &operator{desc: "merge-region", command: &pdpb.RegionHeartbeatResponse{Merge: &pdpb.Merge{Target: t.Meta}}}

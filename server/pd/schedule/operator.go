@@ -8,7 +8,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
 	"github.com/scree-db/scree/server/pd/cluster"
-	"github.com/scree-db/scree/storage"
 )
 
 // operator is one scheduling step for a region. It is resent with every heartbeat until the region's membership or leader changes,
@@ -67,32 +66,4 @@ func removePeer(desc string, p *metapb.Peer) *operator {
 func transferLeader(desc string, p *metapb.Peer) *operator {
 	return &operator{desc: desc, to: p.StoreId,
 		command: &pdpb.RegionHeartbeatResponse{TransferLeader: &pdpb.TransferLeader{Peer: p}}}
-}
-
-// deferrableTransfer is a transferLeader that only improves the balance. The store makes it once no transaction loses locks by it.
-func deferrableTransfer(desc string, p *metapb.Peer) *operator {
-	op := transferLeader(desc, p)
-	storage.SetDeferrable(op.command.TransferLeader)
-	return op
-}
-
-// deferrableLife is how long a transfer that the store puts off keeps other operators, such as an eviction, from its region.
-const deferrableLife = 5 * time.Second
-
-// life returns how long the operator stays active without an effect.
-func (o *operator) life(timeout time.Duration) time.Duration {
-	if t := o.command.GetTransferLeader(); t != nil && storage.IsDeferrable(t) {
-		return min(timeout, deferrableLife)
-	}
-	return timeout
-}
-
-// deferLeaving makes op, which moves the leader of r off a replica that is to be removed, deferrable unless that store is being
-// removed or is nearly full, or a client waits for r to be scattered. op may be nil.
-func (p planner) deferLeaving(r *cluster.Region, op *operator) *operator {
-	s, m := p.Stores[r.Leader.StoreId], p.moves[r.Meta.Id]
-	if op != nil && s != nil && s.Serving() && (m == nil || m.desc != "relieve-store") && !p.isScatterRequested(r.Meta.Id) {
-		storage.SetDeferrable(op.command.TransferLeader)
-	}
-	return op
 }

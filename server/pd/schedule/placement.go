@@ -35,8 +35,9 @@ const (
 	levelCost = 32
 )
 
-// proximity returns 0 for stores that differ in the widest label, and grows with each topology level that they share.
-func proximity(a, b location) int {
+// Proximity returns 0 for stores that differ in the widest label, and grows with each topology level that they share. Its arguments
+// are their values of the location labels. Both replicas and placement drivers are placed so that its sum over their pairs is low.
+func Proximity(a, b []string) int {
 	n := 0
 	for i := range min(len(a), len(b)) {
 		if a[i] != "" && b[i] != "" && a[i] != b[i] {
@@ -53,7 +54,7 @@ func (p planner) cost(stats *clusterStats, spec *cluster.Spec, stores []uint64) 
 	if locations := p.locationsFor(stats, spec); locations != nil {
 		for i, a := range stores {
 			for _, b := range stores[:i] {
-				n += proximity(locations[a], locations[b])
+				n += Proximity(locations[a], locations[b])
 			}
 		}
 	}

@@ -173,32 +173,3 @@ func TestScatter(t *testing.T) {
 		}
 	})
 }
-
-// A client that scatters a region does not wait behind an earlier move of it, which waits for a long transaction.
-func TestScatterOvertakesDeferredMove(t *testing.T) {
-	eachSeed(t, func(m *model) {
-		for id := range uint64(9) {
-			m.join(id+1, 100*gibibyte)
-		}
-		m.fill(40, func() uint64 { return 100 * mebibyte })
-		m.locked = true
-		var deferred []uint64
-		for range 100 {
-			m.round()
-			m.regions.Ascend(nil, func(r *cluster.Region) bool { // the learner of a new move has not been reported yet
-				if desc, _ := m.s.Status(m.now, r); desc == "balance-replica" && m.s.Scatter(m.view(), r, "table") {
-					deferred = append(deferred, r.Meta.Id)
-				}
-				return true
-			})
-		}
-		require.NotEmpty(m, deferred)
-		for range 100 {
-			m.round()
-		}
-		for _, id := range deferred {
-			desc, _ := m.s.Status(m.now, m.regions.Get(id))
-			require.NotEqual(m, "scatter-region", desc, "region %d", id)
-		}
-	})
-}

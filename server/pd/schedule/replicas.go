@@ -76,7 +76,7 @@ func (p planner) checkLearner(r *cluster.Region, learner *metapb.Peer, replaces 
 // other replica can lead, it promotes the learner so that the learner can.
 func (p planner) replacePeer(r *cluster.Region, learner, leaving *metapb.Peer) *operator {
 	if leaving.Id == r.Leader.Id {
-		if op := p.deferLeaving(r, p.transferToSuccessor(r, "leave-store")); op != nil {
+		if op := p.transferToSuccessor(r, "leave-store"); op != nil {
 			return op
 		}
 		return changePeer("promote-learner", asVoter(learner), eraftpb.ConfChangeType_AddNode)
@@ -129,7 +129,7 @@ func (p planner) removePeer(r *cluster.Region) *operator {
 	case p.IsUpToDate(r, worst) && wait:
 		return nil
 	case worst.Id == r.Leader.Id:
-		return p.deferLeaving(r, p.transferForRemoval(r, "leave-store"))
+		return p.transferForRemoval(r, "leave-store")
 	}
 	return removePeer("remove-replica", worst)
 }

@@ -144,7 +144,7 @@ func (p planner) scatterRegion(r *cluster.Region) (op *operator, mayBalance bool
 		if t.desc == ScatterDesc { // a client waits for it
 			return transferLeader(t.desc, m), false
 		}
-		return deferrableTransfer(t.desc, m), false
+		return transferLeader(t.desc, m), false
 	}
 	t.isOver = true
 	return nil, false

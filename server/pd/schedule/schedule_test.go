@@ -17,7 +17,6 @@ import (
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/cluster"
 	"github.com/scree-db/scree/server/pd/schedule"
-	"github.com/scree-db/scree/storage"
 )
 
 var (
@@ -47,7 +46,6 @@ type model struct {
 	loads         *cluster.Loads
 	affinities    *cluster.Affinities
 	version       string
-	locked        bool                    // long transactions put off all deferrable transfers
 	changed       func(r *cluster.Region) // if not nil, called after each membership change
 }
 
@@ -196,9 +194,6 @@ func (m *model) execute(old *cluster.Region, order *pdpb.RegionHeartbeatResponse
 	}
 	if to := order.GetTransferLeader().GetPeer(); to != nil {
 		require.False(m, m.stores[to.StoreId].dead && m.now.Sub(m.stores[to.StoreId].lastHeartbeat) > time.Minute)
-		if m.locked && storage.IsDeferrable(order.TransferLeader) {
-			return
-		}
 		next.Leader = to
 		m.actual[meta.Id] = &next
 		return

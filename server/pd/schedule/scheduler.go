@@ -220,7 +220,7 @@ func (p planner) isPrepared() bool {
 // isActive reports whether the region has an operator that is still running and valid.
 func (p planner) isActive(r *cluster.Region) bool {
 	op := p.operators[r.Meta.Id]
-	return op != nil && !op.done(r) && p.Now.Sub(op.since) < op.life(p.cfg.OperatorTimeout) && !p.targetUnavailable(op) &&
+	return op != nil && !op.done(r) && p.Now.Sub(op.since) < p.cfg.OperatorTimeout && !p.targetUnavailable(op) &&
 		(op.into == 0 || p.awaitsMerge(op, r)) && op.awaitsSplit(r)
 }
 

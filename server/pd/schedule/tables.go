@@ -115,7 +115,7 @@ func (p planner) balanceTable(r *cluster.Region, t *largeTable) *operator {
 	}
 	switch to := target(r); {
 	case to != 0 && r.PeerOn(to) != nil:
-		return deferrableTransfer(tableDesc, r.PeerOn(to))
+		return transferLeader(tableDesc, r.PeerOn(to))
 	case to != 0:
 		stores := append(storeIDs(r, from), to)
 		p.scatters[r.Meta.Id] = &scatter{desc: tableDesc, stores: stores, leader: to, since: p.Now, storeCount: len(p.Stores)}

@@ -32,6 +32,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 func TestMain(m *testing.M) {
@@ -69,6 +70,7 @@ type fixture struct {
 type serverFiles string
 
 func (f serverFiles) Dir() string { return string(f) }
+func (f serverFiles) FS() fs.FS   { return nil }
 
 func (f serverFiles) Find(string) ([]tabular.File, error) { return nil, fs.ErrNotExist }
 
@@ -104,18 +106,12 @@ func startFixture(t *testing.T, dataDir, dir string) *fixture {
 
 // connectAs opens a connection pool for user.
 func (r *fixture) connectAs(user string) *sql.DB {
-	db, err := sql.Open("mysql", fmt.Sprintf("%s@tcp(%s)/test", user, r.addr))
-	require.NoError(r, err)
-	r.Cleanup(func() { require.NoError(r, db.Close()) })
-	return db
+	return sqltest.Open(r, fmt.Sprintf("%s@tcp(%s)/test", user, r.addr))
 }
 
 func (r *fixture) exec(statements ...string) {
 	r.Helper()
-	for _, s := range statements {
-		_, err := r.db.Exec(s)
-		require.NoError(r, err, s)
-	}
+	sqltest.Exec(r, r.db, statements...)
 }
 
 func originOf(c *node.Cluster) backup.Origin {

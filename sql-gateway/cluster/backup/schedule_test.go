@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 const (
@@ -62,22 +63,7 @@ func (r *fixture) flushSchedule() *backup.Schedule {
 // shown returns the first row of SHOW BACKUP SCHEDULES by column.
 func (r *fixture) shown() map[string]string {
 	r.Helper()
-	rows, err := r.db.Query("SHOW BACKUP SCHEDULES")
-	require.NoError(r, err)
-	defer rows.Close()
-	columns, err := rows.Columns()
-	require.NoError(r, err)
-	require.True(r, rows.Next())
-	vals := make([]any, len(columns))
-	for i := range vals {
-		vals[i] = new([]byte)
-	}
-	require.NoError(r, rows.Scan(vals...))
-	row := make(map[string]string)
-	for i, name := range columns {
-		row[name] = string(*vals[i].(*[]byte))
-	}
-	return row
+	return sqltest.Query(r, r.db, "SHOW BACKUP SCHEDULES").First(r).Records("")[0]
 }
 
 func (r *fixture) refuses(statement, want string) {

@@ -10,23 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // row returns the first column of a query's first row as text.
 func (r *fixture) row(query string) string {
 	r.Helper()
-	rows, err := r.db.Query(query)
-	require.NoError(r, err, query)
-	defer rows.Close()
-	columns, err := rows.Columns()
-	require.NoError(r, err)
-	require.True(r, rows.Next(), query)
-	vals := make([]any, len(columns))
-	for i := range vals {
-		vals[i] = new(string)
-	}
-	require.NoError(r, rows.Scan(vals...), query)
-	return *vals[0].(*string)
+	return sqltest.Query(r, r.db, query).First(r).NotNull(r).Rows[0][0].String
 }
 
 // A database can be restored under a new name next to the original, with its rows, indexes, auto-increment counters, partitions,
@@ -146,17 +136,12 @@ func (r *fixture) warnings(statement string) (all string) {
 	conn, err := r.db.Conn(r.Context())
 	require.NoError(r, err)
 	defer conn.Close()
-	_, err = conn.ExecContext(r.Context(), statement)
-	require.NoError(r, err, statement)
-	rows, err := conn.QueryContext(r.Context(), "SHOW WARNINGS")
-	require.NoError(r, err)
-	defer rows.Close()
-	for rows.Next() {
+	sqltest.Exec(r, conn, statement)
+	for scan := range sqltest.Each(r, conn, "SHOW WARNINGS") {
 		var level, code, message string
-		require.NoError(r, rows.Scan(&level, &code, &message))
+		scan(&level, &code, &message)
 		all += message + "\n"
 	}
-	require.NoError(r, rows.Err())
 	return all
 }
 

@@ -19,6 +19,10 @@ import (
 // NumberMax is the greatest number of a gateway: numbers have 11 bits, as TiDB's server ids have in 32-bit connection ids.
 const NumberMax = 1<<11 - 1
 
+// signedNumberMax is the greatest number whose connection IDs stay positive in the signed 32-bit integers of some drivers. Greater
+// ones are assigned only while all of these are taken.
+const signedNumberMax = NumberMax / 2
+
 // Gateway is the public record of a member.
 type Gateway struct {
 	Number uint32 `json:"-"`
@@ -168,7 +172,11 @@ func (m *Member) freeNumber(ctx context.Context, gateways []Gateway) (uint32, er
 		}
 	}
 	for i := range NumberMax {
-		if number := uint32((last+i)%NumberMax) + 1; !taken[number] {
+		number := uint32(i + 1)
+		if i < signedNumberMax {
+			number = uint32((last+i)%signedNumberMax) + 1
+		}
+		if !taken[number] {
 			return number, nil
 		}
 	}

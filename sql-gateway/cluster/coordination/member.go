@@ -64,6 +64,8 @@ type Options struct {
 	// Gateway is this gateway's record, without a number. A member that joins with the ID of another one takes its place: that
 	// process must have died.
 	Gateway Gateway
+	// InitialVariables are the global variables that the first gateway of a cluster stores.
+	InitialVariables map[string]string
 	// LocksLost is called when user-level locks may have been lost.
 	LocksLost func()
 	// NumberLost is called when the gateway has a new number because another one has got the old one.
@@ -106,6 +108,9 @@ func Join(ctx context.Context, o Options) (*Member, error) {
 	m.variables.reading = semaphore.NewWeighted(1)
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	enter := func() error {
+		if err := m.storeInitialVariables(ctx); err != nil {
+			return err
+		}
 		if err := m.evict(ctx); err != nil {
 			return err
 		}

@@ -50,6 +50,15 @@ func TestNumberLost(t *testing.T) {
 	require.Equal(t, uint32(2), a.Number())
 }
 
+func TestConnectionIDsStayPositive(t *testing.T) {
+	etcd := startEtcd(t)
+	require.Equal(t, uint32(1), join(t, etcd, "a").Number())
+	_, err := etcd.Put(t.Context(), "/scree/sql/last", "1022")
+	require.NoError(t, err)
+	require.Equal(t, uint32(1023), join(t, etcd, "b").Number())
+	require.Equal(t, uint32(2), join(t, etcd, "c").Number())
+}
+
 // A gateway that ends while it joins again leaves nothing behind.
 func TestCloseWhileJoining(t *testing.T) {
 	etcd := startEtcd(t)

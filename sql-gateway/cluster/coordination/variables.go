@@ -2,6 +2,7 @@ package coordination
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/url"
 	"strings"
@@ -51,6 +52,19 @@ func (m *Member) SetVariables(ctx context.Context, values map[string]string) err
 		ops = append(ops, clientv3.OpPut(variableKey(name), value))
 	}
 	return m.changeVariables(ctx, ops)
+}
+
+// storeInitialVariables stores Options.InitialVariables, unless a gateway has ever joined or a restore has stored a value. It must
+// precede this gateway's registration, so that all gateways find the values, also after a crash in between.
+func (m *Member) storeInitialVariables(ctx context.Context) error {
+	missing := func(key string) clientv3.Cmp { return clientv3.Compare(clientv3.CreateRevision(key), "=", 0) }
+	for name, value := range m.o.InitialVariables {
+		key := variableKey(name)
+		if _, err := m.etcd.Txn(ctx).If(missing(lastKey), missing(key)).Then(clientv3.OpPut(key, value)).Commit(); err != nil {
+			return fmt.Errorf("store the initial value of %s: %w", name, err)
+		}
+	}
+	return nil
 }
 
 // ResetVariables deletes stored variables. It returns as SetVariables does.

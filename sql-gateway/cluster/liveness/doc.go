@@ -22,5 +22,8 @@
 //
 // etcd itself ends an epoch after recordTTL without a renewal. Its expiry has passed by then.
 //
+// An epoch also announces the cluster version that its gateway uses. It reads that version after its record exists, and before it
+// is valid. So once every recorded epoch has announced a version, no gateway works without it, including those that are cut off.
+//
 // The model is CockroachDB's sqlliveness. docs/internals/liveness.md lists the users.
 package liveness

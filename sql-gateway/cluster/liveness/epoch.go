@@ -35,6 +35,7 @@ type Epoch struct {
 	// expiry never falls, and never exceeds the stored one. keptAt is the estimated timestamp before the last Records.KeepAlive.
 	// Both are written under lease.mu.
 	expiry, keptAt atomic.Uint64
+	announced      atomic.Uint32 // a feature.Version that Records.Announce has stored
 }
 
 // ID returns the epoch's ID, or 0 if e is nil.

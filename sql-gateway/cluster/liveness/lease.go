@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/invariants"
 	"github.com/scree-db/scree/internal/overload"
 )
@@ -34,18 +35,21 @@ type Options struct {
 	Records Records
 	// Timestamp returns a new timestamp of the cluster.
 	Timestamp func(context.Context) (uint64, error)
-	Logger    *slog.Logger
+	// Features is the gateway's gate, whose version each epoch announces.
+	Features *feature.Gate
+	Logger   *slog.Logger
 }
 
 // Lease renews the epoch of this gateway, begins another when it has ended, and watches the epochs that the gateway waits for. It
 // is safe for concurrent use.
 type Lease struct {
-	records Records
-	log     *slog.Logger
-	clock   clusterClock
-	current atomic.Pointer[Epoch]
-	latency atomic.Int64 // of the last renewal, as a time.Duration
-	catchUp atomic.Pointer[func(context.Context) error]
+	records  Records
+	features *feature.Gate
+	log      *slog.Logger
+	clock    clusterClock
+	current  atomic.Pointer[Epoch]
+	latency  atomic.Int64 // of the last renewal, as a time.Duration
+	catchUp  atomic.Pointer[func(context.Context) error]
 
 	ctx   context.Context
 	stop  context.CancelCauseFunc
@@ -61,7 +65,7 @@ type Lease struct {
 
 // Acquire begins the first epoch of a gateway. It retries until ctx ends.
 func Acquire(ctx context.Context, o Options) (*Lease, error) {
-	l := &Lease{records: o.Records, log: o.Logger, changed: make(chan struct{}), watched: make(map[ID]*watch)}
+	l := &Lease{records: o.Records, features: o.Features, log: o.Logger, changed: make(chan struct{}), watched: make(map[ID]*watch)}
 	l.clock.timestamp, l.clock.origin = o.Timestamp, time.Now()
 	l.ctx, l.stop = context.WithCancelCause(context.Background())
 	if err := l.begin(ctx); err != nil {
@@ -138,6 +142,9 @@ func (l *Lease) maintain() {
 	if l.clock.estimate() >= tso.Add(e.keptAt.Load(), keepAliveEvery) {
 		l.attempt(e, l.keepAlive)
 	}
+	if feature.Version(e.announced.Load()) < l.features.Version() {
+		l.attempt(e, l.announce)
+	}
 }
 
 // begin makes attempts to begin an epoch until one succeeds or ctx ends.
@@ -161,6 +168,12 @@ func (l *Lease) tryBegin(ctx context.Context) error {
 	e.keptAt.Store(now)
 	e.expiry.Store(tso.Add(now, l.ttl()))
 	if err := l.records.Create(ctx, e.id, e.Expiry()); err != nil {
+		return err
+	}
+	if err := l.features.Refresh(ctx); err != nil { // after Create: a finalization waits for this epoch, or is seen here
+		return err
+	}
+	if err := l.announce(ctx, e); err != nil {
 		return err
 	}
 	if err := l.resume(ctx); err != nil {
@@ -192,6 +205,16 @@ func (l *Lease) keepAlive(ctx context.Context, e *Epoch) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	e.keptAt.Store(max(e.keptAt.Load(), now))
+	return nil
+}
+
+// announce records which cluster version the gateway uses.
+func (l *Lease) announce(ctx context.Context, e *Epoch) error {
+	v := l.features.Version()
+	if err := l.records.Announce(ctx, e.id, v); err != nil {
+		return err
+	}
+	e.announced.Store(uint32(v))
 	return nil
 }
 

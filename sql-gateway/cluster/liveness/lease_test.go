@@ -17,6 +17,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // These tests run in the virtual time of synctest, on a model of the placement driver. Package coordination tests with etcd.
@@ -46,15 +47,23 @@ func (d *driverModel) jump(by time.Duration) {
 // gateway is a Lease with its link to the placement driver.
 type gateway struct {
 	*Lease
-	driver            *driverModel
-	cut, noTimestamps atomic.Bool
-	delay             atomic.Int64 // of each request, and of each response
+	driver             *driverModel
+	cut, noTimestamps  atomic.Bool
+	delay              atomic.Int64  // of each request, and of each response
+	version, announced atomic.Uint32 // of the cluster, and as announced last
 }
 
 func (d *driverModel) start(t *testing.T) *gateway {
 	g := &gateway{driver: d}
+	var features *feature.Gate
+	features = feature.NewGate(0, func(context.Context) error {
+		features.Advance(feature.Version(g.version.Load()))
+		return nil
+	})
 	var err error
-	g.Lease, err = Acquire(t.Context(), Options{Records: g, Timestamp: g.timestamp, Logger: slog.New(slog.DiscardHandler)})
+	g.Lease, err = Acquire(t.Context(), Options{
+		Records: g, Timestamp: g.timestamp, Features: features, Logger: slog.New(slog.DiscardHandler),
+	})
 	require.NoError(t, err)
 	t.Cleanup(g.Close)
 	return g
@@ -97,6 +106,14 @@ func (g *gateway) Create(ctx context.Context, id ID, expiry uint64) error {
 	return g.Extend(ctx, id, expiry)
 }
 func (g *gateway) KeepAlive(ctx context.Context, id ID) error { return g.Extend(ctx, id, 0) }
+
+func (g *gateway) Announce(ctx context.Context, id ID, v feature.Version) error {
+	err := g.Extend(ctx, id, 0)
+	if err == nil {
+		g.announced.Store(uint32(v))
+	}
+	return err
+}
 
 func (g *gateway) Extend(ctx context.Context, id ID, expiry uint64) error {
 	_, err := g.update(ctx, id, func(stored uint64) uint64 { return max(stored, expiry) })
@@ -175,6 +192,20 @@ func TestGatewayCatchesUpBeforeItResumes(t *testing.T) {
 			require.True(t, caughtUp.Load())
 		})
 	}
+}
+
+// A gateway that has missed a finalization has the new version before its next epoch is valid.
+func TestEpochBeginsWithClusterVersion(t *testing.T) {
+	withTwo(t, func(t *testing.T, a, b *gateway, first *Epoch) {
+		a.cut.Store(true)
+		require.True(t, b.waitsFor(first, time.Minute))
+		a.version.Store(8)
+		a.cut.Store(false)
+		_, err := a.Await(t.Context())
+		require.NoError(t, err)
+		require.EqualValues(t, 8, a.features.Version())
+		require.EqualValues(t, 8, a.announced.Load())
+	})
 }
 
 // A fault that all gateways have ends no epoch, even if the one that waits recovers first.

@@ -11,6 +11,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/metadata"
+
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // Records stores the expiries of epochs. Its operations are linearizable, and return ErrEnded for an epoch that has ended.
@@ -21,6 +23,8 @@ type Records interface {
 	KeepAlive(ctx context.Context, id ID) error
 	// Extend raises the expiry to at least the given one.
 	Extend(ctx context.Context, id ID, expiry uint64) error
+	// Announce records, until the epoch ends, that its gateway uses the features of a cluster version.
+	Announce(ctx context.Context, id ID, v feature.Version) error
 	// Expire ends the epoch if its expiry is below now. Otherwise it returns the expiry.
 	Expire(ctx context.Context, id ID, now uint64) (expiry uint64, err error)
 }
@@ -32,7 +36,9 @@ func InEtcd(etcd *clientv3.Client) Records { return etcdRecords{etcd} }
 type etcdRecords struct{ etcd *clientv3.Client }
 
 const (
-	recordPrefix = "/scree/sql/epoch/"
+	// The placement driver reads the keys under both prefixes when it finalizes an upgrade.
+	recordPrefix  = "/scree/sql/epoch/"
+	versionPrefix = "/scree/sql/uses/" // + cluster version + "/" + ID. Each version has its own key, so the order of requests is free
 	// tombstone marks an ended epoch until its lease is revoked, which etcd cannot do on a condition. It sorts after all expiries.
 	tombstone = "ended"
 )
@@ -68,6 +74,11 @@ func (r etcdRecords) KeepAlive(ctx context.Context, id ID) error {
 func (r etcdRecords) Extend(ctx context.Context, id ID, expiry uint64) error {
 	_, err := r.replaceBelow(padded(ctx), id, expiry, formatExpiry(expiry))
 	return err
+}
+
+func (r etcdRecords) Announce(ctx context.Context, id ID, v feature.Version) error {
+	_, err := r.etcd.Put(ctx, versionPrefix+v.String()+"/"+id.String(), "", clientv3.WithLease(clientv3.LeaseID(id)))
+	return endedIfNotFound(err)
 }
 
 func (r etcdRecords) Expire(ctx context.Context, id ID, now uint64) (uint64, error) {

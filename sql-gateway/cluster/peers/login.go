@@ -10,6 +10,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -58,27 +59,35 @@ func (c *Cluster) isPeerPassword(ctx context.Context, password string) bool {
 }
 
 func (c *Cluster) isSigned(ctx context.Context, password, addr string) bool {
+	signed, err := IsSigned(password, addr, c.Clock.Now(), func() ([]coordination.Gateway, error) { return c.Gateways(ctx) })
+	if err != nil {
+		c.log.Warn("cannot check another gateway's login", "err", err)
+	}
+	return signed
+}
+
+// IsSigned reports whether password is a recent result of Password for addr, from one of the gateways that registered returns.
+func IsSigned(password, addr string, now time.Time, registered func() ([]coordination.Gateway, error)) (bool, error) {
 	var (
 		number uint32
 		at     int64
 		text   string
 	)
 	if n, err := fmt.Sscan(password, &number, &at, &text); n != 3 || err != nil || len(strings.Fields(password)) != 3 {
-		return false
+		return false, nil
 	}
 	signature, err := base64.RawStdEncoding.DecodeString(text)
-	if skew := c.Clock.Now().Sub(time.Unix(at, 0)); err != nil || skew.Abs() > peerClockSkew {
-		return false
+	if skew := now.Sub(time.Unix(at, 0)); err != nil || skew.Abs() > peerClockSkew {
+		return false, nil
 	}
-	gateways, err := c.Gateways(ctx)
+	gateways, err := registered()
 	if err != nil {
-		c.log.Warn("cannot check another gateway's login", "err", err)
-		return false
+		return false, err
 	}
 	for _, g := range gateways {
 		if g.Number == number && len(g.PublicKey) == ed25519.PublicKeySize {
-			return ed25519.Verify(g.PublicKey, peerMessage(number, addr, at), signature)
+			return ed25519.Verify(g.PublicKey, peerMessage(number, addr, at), signature), nil
 		}
 	}
-	return false
+	return false, nil
 }

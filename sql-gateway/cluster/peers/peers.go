@@ -64,7 +64,9 @@ func AcquireLease(ctx context.Context, etcd *clientv3.Client, client *kvclient.C
 	}
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
-	return liveness.Acquire(ctx, liveness.Options{Records: liveness.InEtcd(etcd), Timestamp: client.TS, Logger: log})
+	return liveness.Acquire(ctx, liveness.Options{
+		Records: liveness.InEtcd(etcd), Timestamp: client.TS, Features: client.Features(), Logger: log,
+	})
 }
 
 // HadGateway reports whether a gateway has ever joined the cluster.

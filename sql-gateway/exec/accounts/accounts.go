@@ -29,9 +29,6 @@ func Logged(
 	if n, ok := node.(*dialect.CreateUserStmt); ok {
 		node = &dialect.CreateUserStmt{CreateUserStmt: d.Logged(n.CreateUserStmt).(*ast.CreateUserStmt), DefaultRoles: n.DefaultRoles}
 	}
-	if node == nil {
-		return nil, nil
-	}
 	node = withStoredNames(node, in, d.DB)
 	if node != stmt {
 		var err error

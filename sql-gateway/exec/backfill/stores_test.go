@@ -23,6 +23,7 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/exec/backfill"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -166,35 +167,16 @@ func (f *fixture) fill(name, options string) {
 
 const inZone = "set time_zone = 'Europe/Berlin', timestamp = 1800000000; "
 
-func exec(db *sql.DB, text string) error {
-	_, err := db.Exec(text)
-	return err
-}
+var exec = sqltest.Try
 
 // text returns the first row of the last result of statements.
 func text(t *testing.T, db *sql.DB, statements ...string) string {
 	conn, err := db.Conn(t.Context())
 	require.NoError(t, err)
 	defer conn.Close()
-	for _, s := range statements[:len(statements)-1] {
-		_, err := conn.ExecContext(t.Context(), s)
-		require.NoError(t, err, s)
-	}
-	rows, err := conn.QueryContext(t.Context(), statements[len(statements)-1])
-	require.NoError(t, err)
-	defer rows.Close()
-	columns, err := rows.Columns()
-	require.NoError(t, err)
-	cells, parts := make([]any, len(columns)), make([]string, len(columns))
-	for i := range cells {
-		cells[i] = new(sql.NullString)
-	}
-	require.True(t, rows.Next(), rows.Err())
-	require.NoError(t, rows.Scan(cells...))
-	for i, cell := range cells {
-		parts[i] = cell.(*sql.NullString).String
-	}
-	return strings.Join(parts, " ")
+	last := len(statements) - 1
+	sqltest.Exec(t, conn, statements[:last]...)
+	return sqltest.Query(t, conn, statements[last]).First(t).Lines(" ", "")[0]
 }
 
 func (f *fixture) requireConsistent(t *testing.T, table string) {

@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -90,7 +91,7 @@ func (s *Statement) queryColumns(query ast.ResultSetNode) ([]*schema.Column, err
 // an ordinary column, so the system table's collation would conflict with that of the other tables. A binary one does not.
 func (s *Statement) recollateSystemText(f logical.Field, ft *tipb.FieldType) error {
 	if f.Origin == nil || !f.Origin.Virtual || !schema.HasCollation(ft) || value.IsBinary(ft.Collate) ||
-		s.Vars.Compatibility() != compat.MySQL {
+		!s.Vars.Compatibility().Has(compat.CollatesCopies) {
 		return nil
 	}
 	co, err := schema.DefaultCollation(ft.Charset, s.Vars.Text)
@@ -116,6 +117,7 @@ func checkDistinct(columns []*schema.Column) error {
 // columnFor returns the definition of the column that stores query field f. If f refers directly to a table column, the definition
 // is a copy of that column without its key flags. AUTO_INCREMENT columns and columns of virtual tables are not copied.
 func columnFor(f logical.Field) *schema.Column {
+	f.Type = cmp.Or(f.Declared, f.Type)
 	col := &schema.Column{Name: f.Name, Type: storedType(f.Type)}
 	if f.Origin != nil && !f.Origin.Virtual && f.OrigName != "" {
 		like := *f.Origin.Column(f.OrigName)

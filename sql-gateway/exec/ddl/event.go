@@ -38,7 +38,7 @@ func (s *Statement) createEvent(ctx context.Context, db string, h *program.Heade
 		Name: h.Name.Name, Kind: schema.EventKind, Body: h.Body, Traits: h.Traits, Origin: origin, Modified: origin.Created,
 	}
 	r.Schedule = &schema.Schedule{
-		TimeZone: s.Vars.Text("time_zone"), Status: cmp.Or(h.Status, "ENABLED"), Preserve: h.Preserve == "PRESERVE",
+		TimeZone: cmp.Or(h.Zone, s.Vars.Text("time_zone")), Status: cmp.Or(h.Status, "ENABLED"), Preserve: h.Preserve == "PRESERVE",
 	}
 	if err := s.evalSchedule(r.Schedule, &h.EventClauses); err != nil {
 		return err
@@ -63,7 +63,7 @@ func (s *Statement) expire(schedule *schema.Schedule) bool {
 	return !schedule.Preserve
 }
 
-// warnOfEventZone warns if the UTC offset of an event's time zone changes, because the binary log has only one offset.
+// warnOfEventZone warns if the UTC offset of an event's time zone changes, because MySQL and MariaDB get only one offset.
 func (s *Statement) warnOfEventZone(db, name string, schedule *schema.Schedule) {
 	start := time.UnixMicro(cmp.Or(schedule.At, schedule.Starts)).In(sysvar.ZoneOrUTC(schedule.TimeZone))
 	if _, end := start.ZoneBounds(); s.logs() && !end.IsZero() && end.Before(start.AddDate(1, 0, 0)) {

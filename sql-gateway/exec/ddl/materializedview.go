@@ -4,14 +4,37 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
+
+// applySettings replaces the session's settings of a new view with those that its statement names.
+func applySettings(m *schema.Materialization, named map[string]string) error {
+	for _, name := range slices.Sorted(maps.Keys(named)) {
+		if !slices.Contains(schema.CopiedVariables, name) {
+			return schema.NotSupported("%s as a setting of a materialized view", name)
+		}
+		variable, _ := sysvar.Lookup(name)
+		value, _, err := variable.Check(named[name])
+		if err != nil {
+			return err
+		}
+		if name == "time_zone" { // SYSTEM may differ between gateways
+			value = scalar.ZoneName(sysvar.ZoneOrSystem(value))
+		}
+		m.Settings[slices.Index(schema.DefinitionVariables, name)].Value = value
+	}
+	return nil
+}
 
 // buildView builds the stored rows of a new materialized view. The view is readable during the build, and is dropped if that fails
 // or is cancelled, unless it has replaced another.

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
 
 // resolveCreateProgram resolves CREATE for a stored program, and ALTER EVENT.
@@ -145,10 +146,16 @@ func (s *Statement) createRoutine(ctx context.Context, db string, h *program.Hea
 			return err
 		}
 	}
+	grants := s.NeedsGrant(r.Kind, db, r.Name)
+	if c := changes.ChangeOf(ctx); !grants && c != nil && c.Statement != nil { // a Scree replica grants to the logged account
+		c.Statement.User, c.Statement.Host = "", ""
+	}
 	if err := s.Catalog.CreateRoutineWithModule(ctx, db, r, module, h.OrReplace); err != nil {
 		return err
 	}
-	s.GrantRoutine(ctx, r)
+	if grants {
+		s.GrantRoutine(ctx, r)
+	}
 	return nil
 }
 
@@ -168,7 +175,7 @@ func (s *Statement) origin(h *program.Header, db string) (schema.Origin, error) 
 	}
 	o := s.parseSettings()
 	o.Definer, o.DBCollate, o.Created = definer, found.Collate, s.Now.UnixMicro()
-	o.MySQLCollations = s.Vars.Compatibility() == compat.MySQL
+	o.MySQLCollations = s.Vars.Compatibility().Has(compat.CollatesVariables)
 	return *o, nil
 }
 

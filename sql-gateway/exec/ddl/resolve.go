@@ -48,7 +48,7 @@ func (s *Statement) Resolve() (run func(context.Context) (wire.OK, error), share
 		return do(schema.Session{
 			Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(),
 			Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), StoredExpr: s.storedExpr,
-			Recodes: s.Vars.Compatibility() == compat.MySQL,
+			Recodes: s.Vars.Compatibility().Has(compat.RecodesDefinitions),
 		}.In(ctx))
 	}, !r.private, nil
 }

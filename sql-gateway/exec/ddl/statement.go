@@ -69,6 +69,8 @@ type Session interface {
 	Timestamp(x ast.ExprNode) (uint64, error)
 	// DefinitionSetting returns the session's value of one of schema.DefinitionVariables.
 	DefinitionSetting(name string) string
+	// NeedsGrant reports whether the creator of a routine gets the privileges on it automatically.
+	NeedsGrant(kind, db, name string) bool
 	// GrantRoutine grants the session's account the privileges on a routine that it has created. RevokeRoutine revokes the
 	// privileges on a dropped routine from all accounts. Both do nothing if automatic_sp_privileges is off.
 	GrantRoutine(ctx context.Context, r *schema.Routine)

@@ -29,7 +29,7 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 		return schema.NewError(mysql.ErrWrongObject, old.DB, old.Name, "VIEW")
 	case stmt.Alters && old.IsMaterialized():
 		return schema.NotSupported("ALTER VIEW of a materialized view: use CREATE OR REPLACE MATERIALIZED VIEW")
-	case stmt.Materialized && stmt.Algorithm != ast.AlgorithmUndefined:
+	case stmt.Materialized && stmt.Algorithm == ast.AlgorithmMerge:
 		return schema.NotSupported("ALGORITHM of a materialized view")
 	}
 	if stmt.Alters {
@@ -50,6 +50,9 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 		return schema.NewError(mysql.ErrViewNonupdCheck, db, name)
 	}
 	if stmt.Materialized {
+		if err := applySettings(def.Materialized, stmt.Settings); err != nil {
+			return err
+		}
 		def.Materialized.QueryCollations = s.Catalog.Features().Active(feature.ViewCollations)
 		v, err := s.Views.Compile(&schema.Table{DB: db, Name: name, View: def}, s.Catalog.Current())
 		if err != nil {
@@ -106,6 +109,7 @@ func (s *Statement) defineView(stmt *dialect.CreateViewStmt) (columns []*schema.
 		return nil, nil, schema.NewError(mysql.ErrViewWrongList)
 	}
 	def = s.viewOptions(stmt)
+	def.BeyondMySQL = names.BeyondMySQL
 	aliases := make(map[string]bool)
 	astutil.Each(query, func(f *ast.SelectField) { aliases[f.AsName.O] = f.AsName.O != "" })
 	columns = ViewColumns(p.Fields)

@@ -106,7 +106,7 @@ func (tg *target) reserve(ctx context.Context, rows int) error {
 // allocAutoInc allocates n AUTO_INCREMENT values that are a step apart, and returns the first.
 func (tg *target) allocAutoInc(ctx context.Context, n uint64) (uint64, error) {
 	if reads := tg.env.Constraints; reads != nil {
-		if err := reads.LockSources(ctx); err != nil {
+		if err := reads.LockSources(ctx, nil); err != nil {
 			return 0, err
 		}
 	}

@@ -120,8 +120,10 @@ type Guard interface {
 type ConstraintReads interface {
 	AddRow(key []byte)
 	AddConflict(record []byte)
-	// LockSources locks the rows and ranges that the statement's queries have read so far.
-	LockSources(ctx context.Context) error
+	// LockSources locks the rows and ranges that the statement's queries have read so far, and those of writes that lie in
+	// shared ranges. HasSharedRanges reports whether there are such ranges.
+	LockSources(ctx context.Context, writes [][]byte) error
+	HasSharedRanges() bool
 	AddRanges(ctx context.Context, ranges ...kvclient.KeyRange) error
 }
 

@@ -303,7 +303,10 @@ func (in *inserter) writeRow(ctx context.Context, known *lookup, i int, put func
 			return in.tg.duplicate(c.index, r)
 		case dupIgnore:
 			in.copies++
-			if in.env.found(c.key); in.env.Skipped != nil {
+			if in.env.Constraints == nil { // otherwise the row is shared, as in InnoDB
+				in.env.found(c.key)
+			}
+			if in.env.Skipped != nil {
 				in.env.Skipped.Add(in.env.Txn, slices.Clone(c.taken))
 			}
 			in.env.Plan.Expr.Warnings.Add(in.tg.duplicate(c.index, r))

@@ -17,11 +17,12 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
-// LockRows gives rows once the rows of tables that they come of are locked, as l wants it: take locks their records. Under SKIP LOCKED
+// LockRows gives rows once the rows of tables that they come of are locked, as l wants it: take locks their records, and
+// is given those of covered tables apart. Under SKIP LOCKED
 // it gives those that no other transaction holds. Unless l.OneByOne is set, all are there before the first is given; they are
 // charged to the statement's memory, and spill unless locked rows are skipped.
 func LockRows(
-	env *Env, l *exec.RowLock, rows executor.Operator, take func(context.Context, record.Keys) error,
+	env *Env, l *exec.RowLock, rows executor.Operator, take func(ctx context.Context, keys, covered record.Keys) error,
 ) (executor.Operator, error) {
 	out := &lockedRows{Operator: rows, env: env, lock: l, take: take}
 	for _, t := range l.Tables {
@@ -39,7 +40,7 @@ type lockedRows struct {
 	executor.Operator
 	env    *Env
 	lock   *exec.RowLock
-	take   func(context.Context, record.Keys) error
+	take   func(ctx context.Context, keys, covered record.Keys) error
 	tables []*keyReader
 	found  *source // nil: nothing has been read
 	free   freeRows
@@ -52,13 +53,13 @@ func (l *lockedRows) Next(ctx context.Context) (executor.Batch, error) {
 	if l.found == nil {
 		l.found = &source{types: l.Fields(), memory: l.env.Runtime.Env().Memory}
 		l.free = freeRows{env: l.env, tables: l.tables, src: l.found, count: l.lock.Count}
-		if !l.lock.OneByOne {
+		if !l.lock.OneByOne && !l.lock.InBatches {
 			if err := l.find(ctx); err != nil {
 				return executor.Batch{}, err
 			}
 		}
 	}
-	for l.lock.OneByOne && len(l.found.batches) == 0 && l.free.count > 0 {
+	for (l.lock.OneByOne || l.lock.InBatches) && len(l.found.batches) == 0 && l.free.count > 0 {
 		if err := l.findNext(ctx); err != nil {
 			return executor.Batch{}, err
 		}
@@ -83,7 +84,7 @@ func (l *lockedRows) find(ctx context.Context) error {
 	return l.lockFound(ctx)
 }
 
-// findNext locks at most one row of the input. It returns io.EOF after the last.
+// findNext locks at most one row of the input, or one batch with RowLock.InBatches. It returns io.EOF after the last.
 func (l *lockedRows) findNext(ctx context.Context) (err error) {
 	for l.next == l.in.Rows {
 		b, err := l.Operator.Next(ctx)
@@ -97,8 +98,12 @@ func (l *lockedRows) findNext(ctx context.Context) (err error) {
 		return err
 	}
 	row := l.in
-	row.Sel = []int32{int32(l.next)}
-	l.next++
+	if l.lock.InBatches {
+		l.next = l.in.Rows
+	} else {
+		row.Sel = []int32{int32(l.next)}
+		l.next++
+	}
 	if err := l.found.add(column.Compact(row)); err != nil {
 		return err
 	}
@@ -107,17 +112,21 @@ func (l *lockedRows) findNext(ctx context.Context) (err error) {
 
 // lockFound locks the records of all rows that have been found.
 func (l *lockedRows) lockFound(ctx context.Context) error {
-	var keys record.Keys
+	var keys, covered record.Keys
 	err := l.found.visit(func(b column.Batch) error {
 		rb := rowBatch{Batch: b, types: l.found.types, rows: b.Rows}
-		for _, t := range l.tables {
+		for k, t := range l.tables {
+			to := &keys
+			if l.lock.Tables[k].Covered {
+				to = &covered
+			}
 			for i := range b.Rows {
 				key, err := t.key(rb, i)
 				if err != nil {
 					return err
 				}
 				if key != nil {
-					keys.Add(l.env.Txn, key)
+					to.Add(l.env.Txn, key)
 				}
 			}
 		}
@@ -125,9 +134,10 @@ func (l *lockedRows) lockFound(ctx context.Context) error {
 	})
 	if err != nil {
 		keys.Clear()
+		covered.Clear()
 		return err
 	}
-	return l.take(ctx, keys)
+	return l.take(ctx, keys, covered)
 }
 
 // ReadRows runs a query to its end. Its rows spill, or are charged to the statement's memory until they are read or the operator is

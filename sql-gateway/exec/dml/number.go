@@ -2,6 +2,8 @@ package dml
 
 import (
 	"context"
+	"math"
+	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
@@ -25,6 +27,9 @@ func (in *inserter) numberRows(ctx context.Context) error {
 	if tg.autoInc < 0 {
 		return nil
 	}
+	if err := in.lockSourcesForRow(ctx); err != nil {
+		return err
+	}
 	for i, r := range in.rows {
 		var v uint64
 		var err error
@@ -41,6 +46,28 @@ func (in *inserter) numberRows(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// lockSourcesForRow locks the shared sources along with the place of the first row that needs a number. Its keys are not known yet,
+// because the number must follow the locks. Those that it would have with the greatest number stand in for them.
+func (in *inserter) lockSourcesForRow(ctx context.Context) error {
+	tg, reads := in.tg, in.env.Constraints
+	if in.unnumbered == 0 || reads == nil || !reads.HasSharedRanges() {
+		return nil
+	}
+	r, f := slices.Clone(in.rows[slices.Index(in.numbered, true)]), tg.fields[tg.autoInc]
+	r[tg.autoInc] = autoIncDatum(f, f.MaxInteger())
+	e, err := tg.encodeOld(r, math.MaxInt64)
+	if noPartitionError(err) != nil { // the actual number may have a partition
+		return nil
+	} else if err != nil {
+		return err
+	}
+	keys := [][]byte{e.Record.Key}
+	for _, entry := range e.Indexes {
+		keys = append(keys, entry.Key)
+	}
+	return reads.LockSources(ctx, keys)
 }
 
 // takeNumber gives r the least reserved value, which stays reserved until a row is stored with it. The result has no shard bits.

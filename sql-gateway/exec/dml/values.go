@@ -120,7 +120,7 @@ func (m *rowMaker) set(r []datum.Datum, col int, e ast.ExprNode) error {
 func (m *rowMaker) readsAsBytes(f *convert.Field, e ast.ExprNode) bool {
 	v, ok := astutil.Unparen(e).(*driver.ValueExpr)
 	return ok && v.Kind() == driver.KindString && v.Type.GetCollate() == "binary" && f.Recodes() &&
-		scalar.ModeOf(m.tg.env.Plan.Vars) == compat.MySQL
+		scalar.ModeOf(m.tg.env.Plan.Vars).Has(compat.RecodesBinaryNames)
 }
 
 func (m *rowMaker) setDefault(r []datum.Datum, col int, n *ast.DefaultExpr) error {

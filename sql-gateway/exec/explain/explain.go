@@ -66,7 +66,7 @@ func Format(stmt *ast.ExplainStmt, setting string, mode compat.Mode) string {
 	switch {
 	case !stmt.Analyze || format == "tree" || format == "row":
 		return format
-	case mode.AnalyzesAsTree():
+	case mode.Has(compat.AnalyzesAsTree):
 		return "tree"
 	default:
 		return "row"

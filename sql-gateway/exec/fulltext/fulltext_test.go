@@ -39,6 +39,7 @@ func TestWordsCountsIndexedTokens(t *testing.T) {
 		{"", "When will ab be who" + strings.Repeat("x", maxWord), ""},
 		{"ngram", "数据库 ab", "ab:1 据库:1 数据:1"},
 		{"ngram", "a", ""},
+		{"", "one\U0002EBF0two six\U00031350ten", "one:1 six\U00031350ten:1 two:1"}, // ideographs of Unicode 15.1 and 15.0
 	} {
 		require.Equal(t, c.want, words(tokenizer(t, "utf8mb4_bin", c.parser), c.text), c.text)
 	}

@@ -7,6 +7,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"golang.org/x/text/unicode/rangetable"
+
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -94,8 +96,11 @@ func eachWord(text []byte, f func([]byte)) {
 	}
 }
 
+// assigned has the characters that words may have. Stored postings depend on it, so it does not follow Go's version of Unicode.
+var assigned = rangetable.Assigned("15.0.0")
+
 func isWordRune(r rune) bool {
-	return r == '_' || r != utf8.RuneError && (unicode.In(r, unicode.L, unicode.N, unicode.M))
+	return r == '_' || unicode.In(r, unicode.L, unicode.N, unicode.M) && (r < utf8.RuneSelf || unicode.Is(assigned, r))
 }
 
 // eachNgram calls f with every pair of adjacent characters in each word of text.

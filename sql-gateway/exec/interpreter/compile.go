@@ -18,9 +18,7 @@ func Compile(h *program.Header, o *schema.Origin, features *feature.Gate) (*prog
 
 // CompileRoutine compiles a routine or event of the schema.
 func CompileRoutine(r *schema.Routine) (*program.Program, error) {
-	return Compile(&program.Header{
-		Kind: program.Kind(r.Kind), Name: program.Name{DB: r.DB, Name: r.Name}, Params: r.ParamText, Returns: r.ReturnText, Body: r.Body,
-	}, &r.Origin, nil)
+	return Compile(r.Header(), &r.Origin, nil)
 }
 
 // CompileTrigger compiles trigger tr of table t.
@@ -30,13 +28,7 @@ func CompileTrigger(t *schema.Table, tr *schema.Trigger) (*program.Program, erro
 
 // CompileNewTrigger compiles the trigger that a statement defines. features is dialect.Parser.Features.
 func CompileNewTrigger(t *schema.Table, tr *schema.Trigger, features *feature.Gate) (*program.Program, error) {
-	var columns []*program.Variable
-	for _, c := range t.Columns {
-		columns = append(columns, &program.Variable{Name: c.Name, Type: c.Type, Hidden: c.Hidden})
-	}
-	return compile(&program.Header{
-		Kind: program.Trigger, Name: program.Name{DB: t.DB, Name: tr.Name}, Timing: tr.Timing, On: tr.Event, Body: tr.Body,
-	}, &tr.Origin, columns, features)
+	return compile(tr.Header(t), &tr.Origin, t.Variables(), features)
 }
 
 // compile compiles a program with the settings that were in effect when it was created.

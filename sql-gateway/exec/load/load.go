@@ -111,7 +111,7 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, open f
 		return nil, err
 	}
 	lenient := Ignores(stmt) ||
-		stmt.FileLocRef == ast.FileLocClient && scalar.ModeOf(env.Plan.Vars) != compat.MySQL // LOCAL ... REPLACE
+		stmt.FileLocRef == ast.FileLocClient && !scalar.ModeOf(env.Plan.Vars).Has(compat.LoadsStrictly) // LOCAL ... REPLACE
 	if lenient {
 		env.Relax()
 	}
@@ -138,7 +138,7 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, open f
 	if err != nil {
 		return nil, err
 	}
-	l.text.mustBeValid = scalar.ModeOf(env.Plan.Vars) == compat.MySQL
+	l.text.mustBeValid = scalar.ModeOf(env.Plan.Vars).Has(compat.LoadsValidText)
 	l.scan, l.assign.input = newLoadScanner(l.text, format), &l.text
 	return l, nil
 }

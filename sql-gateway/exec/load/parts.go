@@ -23,20 +23,17 @@ import (
 // built is closed, it belongs to the statement's goroutine, which writes it and returns it to the free list.
 type loadPart struct {
 	*loader
-	text       []byte // the raw records; rows alias it
-	warnings   *expr.Warnings
-	rowID      int64 // hidden row id of the first row
-	canEncode  bool
-	reuseRow   bool             // rows are not needed once encoded, so they all share one buffer
-	encoding   bool             // still encoding this chunk: no row so far needs an AUTO_INCREMENT value
-	keys       []dml.EncodedRow // the encoded rows, if encoding is set
-	columns    *columnParser    // may be nil
-	isStaged   bool             // the rows go to a stage
-	hasColumns bool             // columns has all values, and rows only those of the keys
-	readErr    error            // the error that follows the part's text: io.EOF, a read error, or nil
-	built      chan struct{}
-	err        error // valid once built is closed, like panicked
-	panicked   any
+	text      []byte // the raw records; rows alias it
+	warnings  *expr.Warnings
+	rowID     int64 // hidden row id of the first row
+	canEncode bool
+	reuseRow  bool             // rows are not needed once encoded, so they all share one buffer
+	encoding  bool             // still encoding this chunk: no row so far needs an AUTO_INCREMENT value
+	keys      []dml.EncodedRow // the encoded rows, if encoding is set
+	readErr   error            // the error that follows the part's text: io.EOF, a read error, or nil
+	built     chan struct{}
+	err       error // valid once built is closed, like panicked
+	panicked  any
 }
 
 // maxPartsInFlight bounds the number of parts, regardless of the number of cores.
@@ -64,9 +61,6 @@ func (l *loader) newPart(ctx context.Context, env *dml.Env, stmt *ast.LoadDataSt
 	}
 	p.assign.group.bindFields(p.into, len(p.table.Fields), p.assign.varType)
 	p.canEncode = !l.table.HasPartitions && !l.table.HasForeignKeys && !l.table.HasPostings
-	if p.canEncode {
-		p.columns = p.newColumnParser()
-	}
 	return p, nil
 }
 
@@ -115,11 +109,7 @@ func (l *loader) writePart(ctx context.Context, p *loadPart) error {
 	if len(p.rows) > 0 {
 		p.assign.publish(l.env.Plan.Expr.Session)
 	}
-	write := func() error { return l.write(ctx, p.rows, p.keys, false) }
-	if !p.hasColumns {
-		return write()
-	}
-	return l.staged.withColumns(p.columns.Arrays(), write)
+	return l.write(ctx, p.rows, p.keys, false)
 }
 
 // readParts splits the file into parts and starts building each, until the file ends or stop is closed. staged is set once rows go
@@ -135,8 +125,7 @@ func (l *loader) readParts(
 			return
 		case p = <-free:
 		}
-		p.built, p.isStaged = make(chan struct{}), staged.Load()
-		p.reuseRow = p.canEncode && !l.table.HasAutoIncrement && p.isStaged
+		p.built, p.reuseRow = make(chan struct{}), p.canEncode && !l.table.HasAutoIncrement && staged.Load()
 		p.capture(func() error {
 			records := 0
 			p.text, records, p.readErr = l.scan.cut(p.text[:0], dml.ChunkRows)
@@ -175,19 +164,10 @@ func (p *loadPart) build() {
 	})
 }
 
-// rewind returns to the first record, and discards the results so far.
-func (p *loadPart) rewind() {
+func (p *loadPart) convert() error {
 	p.warnings.List, p.warnings.Count = nil, 0
 	p.rows, p.slab, p.keys = p.rows[:0], p.slab[:0], p.keys[:0]
 	p.scan.open(p.text)
-}
-
-func (p *loadPart) convert() error {
-	p.rewind()
-	if p.hasColumns = p.isStaged && p.columns != nil && p.columns.failures < failuresMax && p.convertColumns(); p.hasColumns {
-		return nil
-	}
-	p.rewind()
 	group := &p.assign.group
 	p.encoding, group.rowsRetained = p.canEncode, !p.reuseRow
 	for {

@@ -6,9 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tidb/pkg/parser/ast"
-	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor/pairsort"
@@ -59,10 +57,8 @@ type stagedLoad struct {
 	// nil if it has none.
 	records *kvclient.Ingestion
 	last    []byte
-	columns []byte // see kvclient.Segments.Scan
-	// built has the offsets of those columns in the table.
-	built  []int
-	sample *recordSample // of the ingested records; nil if no statistics are wanted
+	columns []byte        // see kvclient.Segments.Scan
+	sample  *recordSample // of the ingested records; nil if no statistics are wanted
 	// unordered sorts all records from the first out-of-order one on. Each value is prefixed with its row number.
 	unordered *pairsort.Sorter
 	val       []byte // reusable buffer
@@ -118,7 +114,6 @@ func (s *stagedLoad) begin(ctx context.Context, t *dml.Table) (err error) {
 		if s.columns, err = t.Schema.LoadedScan(s.tableID).Marshal(); err != nil {
 			return err
 		}
-		s.built = t.Schema.LoadedColumns()
 	}
 	s.records = s.newRecordIngestion(ctx)
 	s.resetSample()
@@ -159,18 +154,6 @@ func (s *stagedLoad) add(e dml.EncodedRow) error {
 		}
 	}
 	return nil
-}
-
-// withColumns calls write, which adds rows whose columns are given, one for each column of the table.
-func (s *stagedLoad) withColumns(all []arrow.Array, write func() error) error {
-	if len(s.built) == 0 || s.unordered != nil {
-		return write()
-	}
-	built, types := make([]arrow.Array, len(s.built)), make([]*tipb.FieldType, len(s.built))
-	for i, offset := range s.built {
-		built[i], types[i] = all[offset], s.stage.Table().Columns[offset].Type
-	}
-	return s.records.WithColumns(built, types, write)
 }
 
 // stageKey returns key with the table id replaced by the stage's. The result is valid until the next call.

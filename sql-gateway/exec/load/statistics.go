@@ -106,6 +106,29 @@ func (s *recordSample) statistics(t *schema.Table) (*statistics.Table, error) {
 	}
 	req := subject.Request(1)
 	req.SampleSize, req.SampleRate = 0, new(float64(req.SampleSize)/float64(s.rows)) // no reservoir is needed for a known count
+	part, err := s.analyze(subject, req, isPartial)
+	if err != nil {
+		return nil, err
+	}
+	collector := statistics.NewCollector(subject)
+	if err := collector.Add(part); err != nil {
+		return nil, err
+	}
+	stats := collector.Table()
+	if long := t.LongSubject(s.seen); long != nil {
+		sizes := statistics.NewSizes(long)
+		if part, err = s.analyze(long, sizes.Request(1), false); err == nil {
+			err = sizes.Add(part)
+		}
+		stats.LongBytes = sizes.PerRow()
+	}
+	return stats, err
+}
+
+// analyze answers an ANALYZE request for subject from the sample.
+func (s *recordSample) analyze(
+	subject *statistics.Subject, req *tipb.AnalyzeColumnsReq, isPartial bool,
+) (*tipb.RowSampleCollector, error) {
 	sampler := analyze.NewSampler(req, s.random.Uint64(), math.MaxInt)
 	decoder, err := newRunDecoder(subject)
 	if err != nil {
@@ -124,11 +147,7 @@ func (s *recordSample) statistics(t *schema.Table) (*statistics.Table, error) {
 			}
 		}
 	}
-	collector := statistics.NewCollector(subject)
-	if err := collector.Add(sampler.Result(float64(s.seen) / float64(s.rows))); err != nil {
-		return nil, err
-	}
-	return collector.Table(), nil
+	return sampler.Result(float64(s.seen) / float64(s.rows)), nil
 }
 
 // runDecoder decodes the analyzed columns of records, with TIMESTAMPs in UTC.

@@ -45,13 +45,22 @@ func (a Analyzer) Analyze(ctx context.Context, t *schema.Table) error {
 		subject.Rows = known.Rows
 	}
 	found := statistics.NewCollector(subject)
-	err = distsql.Analyze(ctx, a.Client, &distsql.AnalyzeRequest{
+	req := distsql.AnalyzeRequest{
 		Columns: subject.Request, Ranges: recordRanges(t), TS: ts, Control: a.Control, Concurrency: a.Concurrency,
-	}, found.Add)
-	if err != nil {
+	}
+	if err := distsql.Analyze(ctx, a.Client, &req, found.Add); err != nil {
 		return err
 	}
-	return a.Catalog.SetStats(ctx, before, found.Table())
+	stats := found.Table()
+	if long := t.LongSubject(stats.Rows); long != nil {
+		sizes := statistics.NewSizes(long)
+		req.Columns = sizes.Request
+		if err := distsql.Analyze(ctx, a.Client, &req, sizes.Add); err != nil {
+			return err
+		}
+		stats.LongBytes = sizes.PerRow()
+	}
+	return a.Catalog.SetStats(ctx, before, stats)
 }
 
 // recordRanges are the ranges of a table's rows, in ascending order.

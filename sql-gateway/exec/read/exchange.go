@@ -75,6 +75,9 @@ func (x *exchange) Start(req *exec.ReadRequest, opts distsql.StageOptions, to *d
 
 // Scan implements exec.Exchange.
 func (x *exchange) Scan(ctx context.Context, req *exec.ReadRequest, to *distsql.Destination) error {
+	if req.Table.Files != nil {
+		return x.scanFiles(ctx, req, to)
+	}
 	if x.r.isConsistentRead(req) {
 		return errConsistentRead
 	}

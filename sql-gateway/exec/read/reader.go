@@ -12,6 +12,8 @@ import (
 	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
 	"github.com/scree-db/scree/sql-gateway/exec/admission"
+	"github.com/scree-db/scree/sql-gateway/exec/filetable"
+	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -20,6 +22,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -28,6 +31,11 @@ type Gateway struct {
 	Client  *kvclient.Client
 	Catalog *catalog.Catalog
 	Usage   *insight.TableUsage
+	Files   serverfiles.Access
+	// SignForStores signs the requests for files.
+	SignForStores filetable.Signer
+	// Stores knows whether the connections to the stores may carry credentials. It may be nil.
+	Stores *backuptask.Cluster
 	// NoteScan is told of each scan that goes to the stores. It must not wait.
 	NoteScan func(*exec.ReadRequest)
 }
@@ -37,8 +45,6 @@ type Session interface {
 	// Virtual and Lock are those of exec.Runtime.
 	Virtual(ctx context.Context, t *schema.Table, filter schema.NameFilter) (executor.Operator, error)
 	Lock(l *exec.RowLock, rows executor.Operator) (executor.Operator, error)
-	// BeforeLock is that of exec.RangeLocker.
-	BeforeLock(l *exec.RowLock)
 	// Search returns the collector of the statement's reads, or nil if it takes no range locks.
 	Search() *transaction.Search
 	// SnapshotDefinition returns a form of def with which its records, or the entries of an index that is not nil, can be read from
@@ -72,7 +78,7 @@ type Reader struct {
 
 	// Mode is the mode of the transaction if the statement runs in autocommit mode.
 	Mode transaction.Mode
-	// Access has the statement's intent.
+	// Access has the statement's purpose.
 	transaction.Access
 	// Selects is set for SELECT.
 	Selects bool
@@ -105,12 +111,12 @@ func (r *Reader) enabled(id optimization.ID) bool { return r.Exec.Expr.Enabled(i
 
 // Transaction returns the statement's transaction for a read, and opens it if necessary.
 func (r *Reader) Transaction(ctx context.Context) (*transaction.Transaction, error) {
-	return r.opened(r.State.OpenForRead(ctx, r.Mode, r.Intent))
+	return r.opened(r.State.OpenForRead(ctx, r.Mode, r.Purpose))
 }
 
 // transactionFor is Transaction for a read of def alone.
 func (r *Reader) transactionFor(ctx context.Context, def *schema.Table) (*transaction.Transaction, error) {
-	return r.opened(r.State.OpenForRead(ctx, r.Mode, r.Intent.For(def)))
+	return r.opened(r.State.OpenForRead(ctx, r.Mode, r.Purpose.For(def)))
 }
 
 // opened records the start timestamp of a transaction that was opened without an error, and returns its arguments.
@@ -128,7 +134,7 @@ func (r *Reader) checkSchemaTS(def *schema.Table) error {
 
 // tallyOf returns the tally for a read of def, which is nil for a read of exchanged rows.
 func (r *Reader) tallyOf(def *schema.Table) *distsql.Tally {
-	if def == nil {
+	if def == nil || def.Files != nil {
 		return r.Tally
 	}
 	return r.Tally.ForTable(&r.Usage.Rows(def.ID).Fetched)

@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -25,6 +26,7 @@ import (
 // is not safe for concurrent use.
 type Records struct {
 	Table   *schema.Table
+	Role    logical.Role
 	Columns []row.Column
 	decoder *record.Decoder    // created on first use
 	counts  *insight.RowCounts // set on first use
@@ -53,7 +55,7 @@ func (r *recordRows) Next(ctx context.Context) (b column.Batch, err error) {
 
 // ReadRecord implements exec.RecordReader.
 func (r *Reader) ReadRecord(ctx context.Context, of *exec.StoredColumns, key []byte) (column.Batch, error) {
-	return r.readRecords(ctx, &Records{Table: of.Table, Columns: of.Columns}, [][]byte{key}, false, true)
+	return r.readRecords(ctx, &Records{Table: of.Table, Role: of.Role, Columns: of.Columns}, [][]byte{key}, false, true)
 }
 
 // readRecords reads records and counts them as examined.
@@ -62,12 +64,12 @@ func (r *Reader) readRecords(ctx context.Context, of *Records, keys [][]byte, al
 	if err != nil {
 		return b, err
 	}
-	for i := 0; i < len(keys) && r.Search().ValidatesSource(of.Table); i++ {
+	for i := 0; i < len(keys) && r.Search().ValidatesSource(of.Table, of.Role); i++ {
 		if err := r.Search().ValidateLater(ctx, kvclient.PointRange(bytes.Clone(keys[i]))); err != nil {
 			return b, err
 		}
 	}
-	if search := r.Search().Table(of.Table); search != nil {
+	if search := r.Search().Reference(of.Table, of.Role); search != nil {
 		for _, key := range keys {
 			search.AddRow(bytes.Clone(key))
 		}
@@ -112,7 +114,7 @@ func (r *Reader) recordGetter(ctx context.Context, t *schema.Table, alone bool) 
 	if alone && r.State.Current() == nil && !r.State.MultiStatement() {
 		return r.Client.Snapshot(math.MaxUint64).From(r.Replicas(0)), nil
 	}
-	txn, err := r.opened(r.State.OpenForGets(ctx, r.Mode, r.Intent.For(t)))
+	txn, err := r.opened(r.State.OpenForGets(ctx, r.Mode, r.Purpose.For(t)))
 	if err != nil {
 		return nil, err
 	}

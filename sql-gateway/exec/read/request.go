@@ -1,6 +1,7 @@
 package read
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -20,8 +21,10 @@ const fewRows = 2000
 
 // request builds the request to the stores for req, and counts its ranges as read by txn.
 func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Request {
-	r.NoteScan(req)
-	txn.TrackRead(req.Ranges...)
+	if req.Table == nil || req.Table.Files == nil {
+		r.NoteScan(req)
+		txn.TrackRead(req.Ranges...)
+	}
 	out := &distsql.Request{
 		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.Replicas(resultSize(req)),
 		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows, Prepared: req.Prepared,
@@ -84,7 +87,7 @@ func (r *Reader) Replicas(size float64) kvclient.ReadFrom {
 	if r.State.Historical() {
 		return kvclient.FromAnyStale
 	}
-	if !r.Selects || r.Intent.Locks() {
+	if !r.Selects || r.Purpose.Locks() {
 		return kvclient.FromLeader
 	}
 	switch r.Vars.At(sysvar.TiDBReplicaRead).Text {
@@ -143,6 +146,7 @@ func addStats(to *exec.ReaderStats, from *distsql.Stats) {
 			exec.FormatTime(from.TaskMin), exec.FormatTime(from.TaskTotal/time.Duration(n)), from.ProcessedKeys, from.TotalKeys)
 	}
 	to.Shares.Merge(from.Shares)
+	to.Failure = cmp.Or(to.Failure, from.Failure)
 }
 
 // largeReadRows is the estimated number of rows above which a read needs admission. Rows that the stores only scan count too,

@@ -43,6 +43,9 @@ type scan struct {
 
 // Read implements exec.Runtime.
 func (r *Reader) Read(ctx context.Context, req *exec.ReadRequest) (executor.Operator, error) {
+	if req.Table.Files != nil {
+		return r.readFiles(ctx, req)
+	}
 	if r.isConsistentRead(req) {
 		return r.readConsistently(ctx, req)
 	}
@@ -171,8 +174,8 @@ func (r *Reader) Find(ctx context.Context, req *exec.FindRequest) (*distsql.Foun
 	if err != nil {
 		return nil, err
 	}
-	validated := txn.Serializable() || r.isConsistentRead(&req.ReadRequest) || r.Search().ValidatesSource(req.Table)
-	if validated || r.LocksRanges(req.Table) { // it has to know which records are read
+	validated := txn.Serializable() || r.isConsistentRead(&req.ReadRequest) || r.Search().ValidatesSource(req.Table, req.Role)
+	if validated || r.LocksRanges(req.Table, req.Role) { // it has to know which records are read
 		return nil, nil
 	}
 	if writesRecords(txn, req.Table) || slices.ContainsFunc(req.Ranges, txn.HasWrites) {

@@ -8,6 +8,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 )
 
 // A statement with range locks adds each read to its transaction.Search, before the read begins. Stores do not say how far a scan
@@ -18,19 +19,21 @@ import (
 const trackedRowsMax = 1 << 17
 
 // LocksRanges implements exec.RangeLocker.
-func (r *Reader) LocksRanges(t *schema.Table) bool { return r.Search().Table(t) != nil }
+func (r *Reader) LocksRanges(t *schema.Table, role logical.Role) bool {
+	return r.Search().Reference(t, role) != nil
+}
 
 // collect adds a read to the statement's search. If it returns a search, the read has to run in the gateway, through its Scan.
 func (r *Reader) collect(ctx context.Context, req *exec.ReadRequest, mayTrack bool) (*transaction.TableSearch, error) {
 	if r.isConsistentRead(req) {
 		return nil, nil
 	}
-	if r.Search().ValidatesSource(req.Table) {
+	if r.Search().ValidatesSource(req.Table, req.Role) {
 		if err := r.Search().ValidateLater(ctx, req.Ranges...); err != nil {
 			return nil, err
 		}
 	}
-	search := r.Search().Table(req.Table)
+	search := r.Search().Reference(req.Table, req.Role)
 	switch {
 	case search == nil:
 	case len(req.Records) > 0:

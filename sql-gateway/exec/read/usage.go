@@ -32,6 +32,10 @@ func UsageOf(all *insight.TableUsage, p *planner.Plan) *PlanUsage {
 		}
 	}
 	p.EachScan(func(scan *physical.Scan) {
+		if scan.Path.Table.Files != nil {
+			u.fullScan = true
+			return
+		}
 		key := insight.UsageKey{Table: scan.Path.Table.ID, Index: insight.NoIndex}
 		switch {
 		case scan.Path.Index != nil:

@@ -25,6 +25,8 @@ type Directory interface {
 	Find(path string) ([]tabular.File, error)
 	// Dir returns the directory that contains the files, or "" if no files may be read.
 	Dir() string
+	// FS returns the directory. It follows no link that leads out of it.
+	FS() fs.FS
 }
 
 // Access says which files statements may use.
@@ -43,7 +45,7 @@ func (a Access) Find(ctx context.Context, path string) (files []tabular.File, do
 	case !ok:
 		files, done, err = a.fetchObjects(ctx, path)
 	case a.Local == nil:
-		err = errNoServerFiles
+		err = ErrNoServerFiles
 	default:
 		files, err = a.Local.Find(local)
 		done = func() error { return nil }
@@ -59,7 +61,8 @@ func NotFound(path string) error {
 	return sqlerr.Errorf(mysql.ErrFileNotFound, "File '%s' not found", redactedPath(path))
 }
 
-var errNoServerFiles = sqlerr.Errorf(mysql.ErrOptionPreventsStatement,
+// ErrNoServerFiles refuses a local file if there is no directory for them.
+var ErrNoServerFiles = sqlerr.Errorf(mysql.ErrOptionPreventsStatement,
 	"Reading server files is disabled because secure-file-priv is not set: "+
 		"use LOAD DATA LOCAL or `scree import` to read client files")
 
@@ -73,6 +76,14 @@ func (a Access) Location(storage string) (objectstore.Store, error) {
 		return location, err
 	}
 	return location, a.checkPath(location.String())
+}
+
+// Bucket opens an s3:// URL.
+func (a Access) Bucket(location string) (objectstore.Store, error) {
+	if _, local := objectstore.LocalPath(location); local {
+		return nil, sqlerr.Errorf(mysql.ErrWrongArguments, "%s is not the URL of a bucket", redactedPath(location))
+	}
+	return a.openLocation(location)
 }
 
 // Path returns the full path of a local file, or an error if statements may not use it.

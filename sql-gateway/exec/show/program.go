@@ -59,7 +59,8 @@ func createTrigger(_ context.Context, q *request, t *Result) error {
 	if held, _ := q.Access().Table(strings.ToLower(table.DB), strings.ToLower(table.Name)); held&account.Trigger == 0 {
 		return privilege.Lacks("TRIGGER")
 	}
-	text := schema.CreateTriggerText(table, tr)
+	text := schema.PortableTrigger(schema.CreateTriggerText(table, tr), table, tr)
+	text = q.programText(text, &tr.Origin, q.hasMode("ANSI_QUOTES"), headerNames+1) // the table
 	t.Add(tr.Name, sysvar.PortableSQLMode(tr.SQLMode), text,
 		definitionCharset(text, tr.Charset), tr.Collate, tr.DBCollate, time.UnixMicro(tr.Created))
 	return nil
@@ -110,7 +111,9 @@ func createRoutine(kind string) func(context.Context, *request, *Result) error {
 					return err
 				}
 			}
-			definition := schema.CreateRoutineText(r.WithModule(module), q.Compatibility())
+			create := func(r *schema.Routine) string { return schema.CreateRoutineText(r, q.Compatibility()) }
+			definition := schema.PortableRoutine(r.WithModule(module), create)
+			definition = q.programText(definition, &r.Origin, syntax.ModeOf(r.SQLMode).HasANSIQuotesMode(), headerNames)
 			text := any(definition)
 			if row[15] == nil {
 				text = nil
@@ -152,7 +155,8 @@ func createEvent(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	text := schema.CreateEventText(r, zone, q.Compatibility())
+	create := func(r *schema.Routine) string { return schema.CreateEventText(r, zone, q.Compatibility()) }
+	text := q.programText(schema.PortableRoutine(r, create), &r.Origin, q.hasMode("ANSI_QUOTES"), headerNames)
 	t.Add(r.Name, sysvar.PortableSQLMode(r.SQLMode), r.Schedule.TimeZone, text,
 		definitionCharset(text, r.Charset), r.Collate, r.DBCollate)
 	return nil

@@ -42,9 +42,6 @@ func slaveColumns(*request) ([]string, error) {
 	return out, nil
 }
 
-// maxStatusAge is the age at which the stored state of a channel is stale. Its gateway is then considered dead.
-const maxStatusAge = 10 * time.Second
-
 func replicaStatus(ctx context.Context, q *request, t *Result) error {
 	list, err := q.Replication(ctx)
 	for _, s := range list {
@@ -62,7 +59,7 @@ func currentState(s *replica.Status, now time.Time) (state replica.State, alive 
 	if state.Generation != ch.Generation { // START REPLICA clears the errors of the previous run
 		state.IOError, state.SQLError = nil, nil
 	}
-	return state, ch.Run && state.Generation == ch.Generation && now.Sub(state.Updated) < maxStatusAge
+	return state, s.IsAlive(now)
 }
 
 // ChannelOf returns the status of a channel for performance_schema.
@@ -128,10 +125,28 @@ func replicaRow(s *replica.Status, now time.Time) []any {
 		int64(ch.Skip), int64(s.Applied.Pos), int64(0), untilCondition(until),
 		until.File, int64(until.Pos), yesNo(ch.TLS), "", "", "", "", "",
 		behind, yesNo(ch.VerifyCert), ioCode, ioText, sqlCode, sqlText, list(ignored),
-		int64(state.ServerID), state.ServerUUID, "", int64(0), nil, ioState, int64(ch.RetryCount), "",
+		int64(state.ServerID), state.ServerUUID, "", int64(0), nil, cmp.Or(ioState, stoppedState(s)), int64(ch.RetryCount), "",
 		ioTime, sqlTime, "", "", "", s.Applied.GTIDs, infoschema.Truth(ch.AutoPosition),
 		list(rewrites), ch.Name, "", "", int64(1), "",
 	}
+}
+
+// stoppedState returns the Replica_SQL_Running_State of a stopped channel, which says what it has applied.
+func stoppedState(s *replica.Status) string {
+	var parts []string
+	if !s.State.Complete.IsZero() {
+		parts = append(parts, "all transactions committed before "+s.State.Complete.UTC().Format(time.DateTime)+" UTC")
+	}
+	if s.Applied.Rows > 0 {
+		parts = append(parts, "only the first "+strconv.Itoa(s.Applied.Rows)+" row changes of the next transaction")
+	}
+	if s.Applied.Reloading != "" {
+		parts = append(parts, replica.PartlyReloaded+s.Applied.Reloading)
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return "Has applied " + strings.Join(parts, "; ")
 }
 
 // untilCondition returns the Until_Condition column, the kind of stop condition that a channel has.

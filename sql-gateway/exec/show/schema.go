@@ -13,8 +13,10 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -146,6 +148,14 @@ var indexColumns = []string{"Table", "#Non_unique", "Key_name", "#Seq_in_index",
 	"#Cardinality", "#Sub_part",
 	"Packed", "Null", "Index_type", "Comment", "Index_comment", "Visible", "Expression", "Clustered"}
 
+// indexHeader omits TiDB's last column in MySQL mode, because clients read the columns by position.
+func indexHeader(q *request) ([]string, error) {
+	if q.Compatibility().Has(compat.OmitsClustered) {
+		return indexColumns[:len(indexColumns)-1], nil
+	}
+	return indexColumns, nil
+}
+
 func indexes(_ context.Context, q *request, t *Result) error {
 	tbl, err := q.table()
 	if err != nil {
@@ -154,7 +164,7 @@ func indexes(_ context.Context, q *request, t *Result) error {
 	const table, nonUnique, index = 2, 3, 5
 	for _, r := range infoschema.IndexRows(q, tbl) {
 		clustered := slices.ContainsFunc(tbl.Keys(), func(ix *schema.Index) bool { return ix.Clustered && ix.Name == r[index] })
-		t.Add(slices.Concat(r[table:nonUnique+1], r[index:], []any{infoschema.YesNo(clustered)})...)
+		t.Add(slices.Concat(r[table:nonUnique+1], r[index:], []any{infoschema.YesNo(clustered)})[:len(t.Fields)]...)
 	}
 	return nil
 }
@@ -184,16 +194,20 @@ func createTable(ctx context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	vars := q.PlanContext().Vars
-	shown, err := bind.ShownTable(tbl, func(name string) string { val, _ := vars.SysVar(name, false); return val })
+	shown, err := bind.ShownTable(q.Schema().WithExplicitPolicy(tbl), q.variable)
 	if err != nil {
 		return err
 	}
-	text, err := schema.CreateTableTextIn(shown, next, q.Location(), q.Compatibility())
+	var text string
+	if q.hasMode("ANSI") {
+		text, err = schema.StandardTableText(shown, q.Location(), q.Compatibility())
+	} else {
+		text, err = schema.CreateTableTextIn(shown, next, q.Location(), q.Compatibility())
+	}
 	if err != nil {
 		return err
 	}
-	t.Add(tbl.Name, text)
+	t.Add(tbl.Name, q.quoted(q.definition(text, 0)))
 	return nil
 }
 
@@ -208,7 +222,17 @@ func createView(_ context.Context, q *request, t *Result) error {
 	if v.View == nil {
 		return sqlerr.New(mysql.ErrWrongObject, v.DB, v.Name, "VIEW")
 	}
-	t.Add(v.Name, catalog.CreateViewText(v, q.DB(), bind.NeedsQualifier), v.View.Charset, v.View.Collate)
+	var text string
+	if q.hidesExtensions() {
+		text = catalog.PortableViewText(q.Schema(), v, q.DB(), bind.NeedsQualifier)
+	} else {
+		text = catalog.CreateViewText(v, q.DB(), bind.NeedsQualifier)
+	}
+	if q.hasMode("ANSI") {
+		parts := syntax.Parts(text, 0)
+		text = "CREATE" + text[parts[parts.Find("sql security")+2].To():]
+	}
+	t.Add(v.Name, q.quoted(text), v.View.Charset, v.View.Collate)
 	return nil
 }
 
@@ -223,7 +247,7 @@ func createMaterializedView(_ context.Context, q *request, t *Result) error {
 		return sqlerr.New(mysql.ErrWrongObject, v.DB, v.Name, "MATERIALIZED VIEW")
 	}
 	text, settings := catalog.CreateMaterializedViewText(v, q.DB(), bind.NeedsQualifier), v.View.Materialized
-	t.Add(v.Name, text, v.View.Charset, v.View.Collate, settings.Get("sql_mode"), settings.Get("time_zone"))
+	t.Add(v.Name, q.quoted(text), v.View.Charset, v.View.Collate, settings.Get("sql_mode"), settings.Get("time_zone"))
 	return nil
 }
 
@@ -232,7 +256,7 @@ func createDatabase(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	t.Add(db.Name, schema.CreateDatabaseText(db, q.stmt.IfNotExists, q.Compatibility()))
+	t.Add(db.Name, q.quoted(q.definition(schema.CreateDatabaseText(db, q.stmt.IfNotExists, q.Compatibility()), 0)))
 	return nil
 }
 

@@ -126,7 +126,7 @@ func grants(_ context.Context, q *request, t *Result) error {
 		}
 	}
 	for _, line := range set.ShowGrants(name, using) {
-		t.Add(line)
+		t.Add(q.quoted(line))
 	}
 	return nil
 }
@@ -143,7 +143,8 @@ func createUser(_ context.Context, q *request, t *Result) error {
 		return err
 	}
 	if a := q.Catalog().Accounts().Get(name); a != nil {
-		t.Add(a.ShowCreate(q.Access().Database(infoschema.SystemName)&account.Select != 0))
+		text := a.ShowCreate(q.Access().Database(infoschema.SystemName)&account.Select != 0)
+		t.Add(q.quoted(q.definition(text, 0)))
 	}
 	return nil
 }

@@ -83,7 +83,7 @@ func init() { // assigned here to avoid an initialization cycle
 		ast.ShowTables:          {header: tablesHeader, rows: tables},
 		ast.ShowTableStatus:     {columns: tableStatusColumns, rows: tableStatus},
 		ast.ShowColumns:         {header: columnsHeader, rows: columns},
-		ast.ShowIndex:           {columns: indexColumns, rows: indexes},
+		ast.ShowIndex:           {header: indexHeader, rows: indexes},
 		ast.ShowCreateTable:     {header: createTableHeader, rows: createTable},
 		ast.ShowCreateView:      {columns: createViewColumns, rows: createView},
 		ast.ShowCreateDatabase:  {columns: []string{"Database", "Create Database"}, rows: createDatabase},
@@ -180,7 +180,7 @@ func describe(src Source, stmt *ast.ShowStmt) (k handler, t *Result, err error) 
 		}
 	}
 	t = NewResult(names...)
-	if src.Compatibility() == compat.MySQL {
+	if src.Compatibility().Has(compat.ExactSystemText) {
 		for i, f := range t.Fields {
 			if slices.Contains(exactColumns[stmt.Tp], f.Name) {
 				t.Fields[i].Type = infoschema.ExactText(f.Type)

@@ -170,6 +170,9 @@ func TestNoSilentConversion(t *testing.T) {
 			}
 			_, err = conn.ExecContext(t.Context(),
 				fmt.Sprintf("LOAD DATA LOCAL INFILE 'Reader::matrix' INTO TABLE test.m CHARACTER SET utf8mb4 (v) SET id = %d", i))
+			if err != nil {
+				require.ErrorAs(t, err, new(*mysql.MySQLError), "%s %q in %s", s.format, s.value, sqlType)
+			}
 			if err != nil || !errors.Is(conn.QueryRowContext(t.Context(), "SHOW WARNINGS").Scan(), sql.ErrNoRows) {
 				continue // an import fails on a warning too
 			}

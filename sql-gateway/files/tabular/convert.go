@@ -20,11 +20,20 @@ type conversion struct {
 	literal     bool      // the file declares the type, so numbers need no conversion
 	round       bool      // some numbers have more fractional digits than the type
 	emptyIsText bool      // an empty cell without quotes is not NULL
+	keepsZone   bool      // a DATE or DATETIME gets a time with a zone in the zone of the session, and not in UTC
 	axisOrder   AxisOrder // of the geometries that have none of their own
 }
 
 // keepsSpaces reports whether text without quotes keeps the spaces around it.
-func (o *Options) keepsSpaces() bool { return o.AllText || o.Target != nil }
+func (o *Options) keepsSpaces() bool { return o.AllText || o.Target != nil || o.Kind != 0 }
+
+// zoneName names the zone in which a DATETIME has times with a zone.
+func (o *Options) zoneName() string {
+	if o.Kind != 0 {
+		return "the session's time zone"
+	}
+	return "UTC"
+}
 
 // storedText returns the value of a cell in a text column.
 func (o *Options) storedText(v cell) []byte {
@@ -77,6 +86,8 @@ func (c *conversion) appendValue(dst []byte, v cell) (_ []byte, ok bool) {
 	return append(dst[:begin], c.fit(dst[begin:], &s)...), true
 }
 
+const utcSuffix = "+00:00"
+
 // fit adapts a literal, which s describes, to the column's type. It may overwrite the literal.
 func (c *conversion) fit(literal []byte, s *scalar) []byte {
 	if numbers.has(c.notation) && c.round {
@@ -87,10 +98,10 @@ func (c *conversion) fit(literal []byte, s *scalar) []byte {
 		literal = literal[:len(literal)-s.scale-1]
 	}
 	switch name := c.sql.name; {
+	case (name == "TIMESTAMP" || c.keepsZone && (name == "DATETIME" || name == "DATE")) && s.has(zoned):
+		return append(literal, utcSuffix...) // the session may have any time zone
 	case name == "DATE" && s.has(hasDate):
 		return literal[:len(time.DateOnly)]
-	case name == "TIMESTAMP" && s.has(zoned): // the session that loads it may have any time zone
-		return append(literal, "+00:00"...)
 	case name == "YEAR":
 		if n, err := strconv.Atoi(string(literal)); err == nil && n == 0 && !(s.has(zero) && s.has(shortYear)) {
 			return []byte("0000")

@@ -16,6 +16,8 @@ type dialect struct {
 	// even before a line feed.
 	crEnds, crIsText bool
 	noQuotes         bool
+	otherQuote       byte // replaces the double quote
+	spanMax          int  // see InPlace
 	// escapes is true if a backslash escapes the next character. The backslash of an unknown escape is kept unless allEscapes is true.
 	escapes, allEscapes bool
 	// controlEscapes adds PostgreSQL's \f and \v, and byteEscapes its octal and hexadecimal escapes.
@@ -41,6 +43,8 @@ func (d dialect) withoutQuotes() Dialect {
 	}
 	return TSV
 }
+
+func (d *dialect) quote() byte { return cmp.Or(d.otherQuote, '"') }
 
 // isDump reports whether a database has written the file.
 func (d dialect) isDump() bool { return d.escapes || d.null != "" }
@@ -68,6 +72,7 @@ func (l *layout) detectDialect(ctx context.Context, sample []byte) error {
 	*d = dialects[o.Dialect]
 	dump, ending := d.noQuotes && d.escapes, sample[len(first):]
 	d.comment, d.crEnds, d.crIsText = o.Comment, !dump && endsLinesWithCR(sample), dump && !bytes.HasPrefix(ending, []byte("\r\n"))
+	d.otherQuote, d.spanMax, d.noQuotes, d.escapedQuotes = o.Quote, o.SpanMax, d.noQuotes || o.NoQuotes, o.EscapedQuotes
 	if declared := separatorLine.FindSubmatch(first); declared != nil {
 		d.separator = string(declared[1])
 	}

@@ -66,7 +66,7 @@ func (l *layout) detectCharset(ctx context.Context, head []byte) (charset, error
 		return c, nil
 	}
 	var s byteStats
-	if err := l.withText(ctx, nil, s.read); err != nil {
+	if err := l.withSample(ctx, s.read); err != nil {
 		return charset{}, l.file.wrap(err)
 	}
 	return s.charset(l.file.Name, l.options)
@@ -239,6 +239,16 @@ func (l *layout) withText(ctx context.Context, read func(n int), fn func(io.Read
 	}
 	err = fn(text)
 	return cmp.Or(text.Close(), err)
+}
+
+// withSample is withText for the first Options.SampleLines lines.
+func (l *layout) withSample(ctx context.Context, fn func(io.Reader) error) error {
+	return l.withText(ctx, nil, func(text io.Reader) error {
+		if n := l.options.SampleLines; n > 0 {
+			text = &firstLines{r: text, lines: n, bytes: sampleBytesMax}
+		}
+		return fn(text)
+	})
 }
 
 // decode converts an open file to UTF-8 without a byte-order mark.

@@ -46,10 +46,10 @@ type evidence struct {
 // detectEscapes reads the whole file to set the rules for backslashes, quotes and NULL, and reports them.
 func (l *layout) detectEscapes(ctx context.Context) error {
 	e := evidence{separator: l.dialect.separator}
-	if e.separator != "\t" && l.withText(ctx, nil, findBackslash) == nil {
+	if e.separator != "\t" && l.withSample(ctx, findBackslash) == nil {
 		return nil // the usual case; an error recurs below
 	}
-	err := l.withText(ctx, nil, func(text io.Reader) error {
+	err := l.withSample(ctx, func(text io.Reader) error {
 		for s := newRecordReader(text, l.dialect); ; s.record.raw = s.record.raw[:0] {
 			line, err := s.readLine()
 			if err != nil {
@@ -201,7 +201,9 @@ func (l *layout) checkQuotes(ctx context.Context, e *evidence) error {
 	quoting.options.Dialect = CSV
 	spanning := 0
 	err := quoting.scanDelimited(ctx, nil, func(r *record) error {
-		if r.fault != nil || len(r.cells) != e.tabs+1 && !r.isEmpty() {
+		if r.line > e.at.line {
+			return errEnough
+		} else if r.fault != nil || len(r.cells) != e.tabs+1 && !r.isEmpty() {
 			return errQuote
 		}
 		if spanning == 0 && strings.ContainsAny(r.source(), "\n") {
@@ -209,7 +211,7 @@ func (l *layout) checkQuotes(ctx context.Context, e *evidence) error {
 		}
 		return nil
 	})
-	switch {
+	switch err = unlessEnough(err); {
 	case err != nil && !errors.Is(err, errQuote):
 		return err
 	case err == nil && spanning > 0:

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"compress/bzip2"
-	"compress/gzip"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -14,6 +13,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 )
@@ -42,8 +42,8 @@ func OnDisk(path string) File {
 
 // wrap adds the name of the file to an error, unless that is nil.
 func (f File) wrap(err error) error {
-	if err == nil {
-		return nil
+	if err == nil || strings.HasPrefix(err.Error(), f.Name+": ") {
+		return err
 	}
 	return fmt.Errorf("%s: %w", f.Name, err)
 }
@@ -164,7 +164,7 @@ var otherFormats = []struct {
 	magic, name string
 }{
 	{0, "\xd0\xcf\x11\xe0", "an Excel 97 or encrypted workbook: save it as xlsx or CSV, without a password"},
-	{0, "PARE\x15", "an encrypted Parquet file"}, {0, "ARROW1\x00", "an Arrow file"}, {0, "Obj\x01", "an Avro file"},
+	{0, "PARE\x15", "an encrypted Parquet file"}, {0, "FEA1\x00", "a Feather file of version 1"}, {0, "Obj\x01", "an Avro file"},
 	{0, "SQLite format 3\x00", "an SQLite database"}, {0, "%PDF-", "a PDF document"},
 	{0, "7z\xbc\xaf", "a 7z archive: extract it"}, {0, "Rar!\x1a", "a RAR archive: extract it"},
 	{0, "\x04\x22\x4d\x18", "compressed with LZ4: decompress it"},

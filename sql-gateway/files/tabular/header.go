@@ -23,7 +23,7 @@ func (l *layout) detectGrid(ctx context.Context) error {
 	if t := l.options.Target; t != nil {
 		t.findHeader(l, records)
 	} else {
-		err = l.findHeader(records)
+		err = l.findHeader(records, l.detectsTitles())
 	}
 	l.width = len(l.names)
 	return err
@@ -60,28 +60,50 @@ func (l *layout) sampleRecords(ctx context.Context) (records []*record, err erro
 var headerReadings = []Reading{{"names of columns", "yes"}, {"a row", "no"}}
 
 // findHeader locates the header and the row of units in the first records, and reports what it leaves out.
-func (l *layout) findHeader(records []*record) error {
-	o := l.options
+func (l *layout) findHeader(records []*record, hasTitles bool) error {
+	o, reported := l.options, len(l.findings)
 	at := slices.IndexFunc(records, func(r *record) bool { return !r.isEmpty() && !isSeparatorLine(r) })
-	if at < 0 {
+	if at < 0 && o.Kind != 0 && o.Header == NoHeader && len(records) > 0 {
+		at = 0 // rows of NULLs
+	} else if at < 0 {
 		return fmt.Errorf("%s: the file is empty", l.file.Name)
 	}
-	if l.detectsRows() && o.Skip == 0 {
-		for n := range countTitles(records[at:]) {
-			if n > titlesMax {
-				l.report("further %ss above the table were left out", l.unit)
-			} else if !records[at].isEmpty() {
-				l.report("%s is above the table and was left out: %s", l.position(records[at]), records[at])
-			}
-			at++
+	titles := 0
+	if hasTitles && o.Skip == 0 && !records[at].isEmpty() {
+		titles = countTitles(records[at:])
+	}
+	twoRows := hasTitles && o.Header != NoHeader && (o.Names == nil || o.Header == WithHeader)
+	if twoRows && titles > 0 && !namesAllColumns(records[at+titles]) && hasTwoRowsOfNames(records[at+titles-1:]) {
+		titles-- // the upper row has few cells, as a title has
+	}
+	for n := range titles {
+		if n > titlesMax {
+			l.report("further %ss above the table were left out", l.unit)
+		} else if !records[at].isEmpty() {
+			l.report("%s is above the table and was left out: %s", l.position(records[at]), records[at])
 		}
+		at++
 	}
 	head := records[at]
-	below := slices.DeleteFunc(records[at+1:], head.repeats)
-	l.skip, l.plain, l.names = head.number-1, l.plain && head.number == o.Skip+1, make([]string, len(head.cells))
+	if twoRows && hasTwoRowsOfNames(records[at:]) {
+		l.readTwoRows(records[at:])
+		l.named = true
+		return nil
+	}
+	below := slices.DeleteFunc(slices.Clone(records[at+1:]), head.repeats)
 	v := votes{names: 1}
 	if o.Header == AnyHeader && o.Dialect != Batch {
-		v = vote(head, below)
+		if v = vote(head, below); o.Names != nil {
+			v = o.voteWithNames(head, v)
+		}
+	}
+	if titles > 0 && o.Kind != 0 && (o.Header == NoHeader || v.values > 0) { // in place, only a header shows that these are no rows
+		l.findings = l.findings[:reported]
+		return l.findHeader(records, false)
+	}
+	l.skip, l.plain, l.names = head.number-1, l.plain && head.number == o.Skip+1, make([]string, len(head.cells))
+	if o.Kind != 0 && (o.Header == NoHeader || v.values > 0) && !isSeparatorLine(records[0]) {
+		l.skip = o.Skip // the first rows may have only NULLs
 	}
 	switch where := l.position(head).String(); {
 	case head.fault != nil:
@@ -102,16 +124,34 @@ func (l *layout) findHeader(records []*record) error {
 	return nil
 }
 
+// voteWithNames decides about a header if the options name the columns. A record is then a row, unless it has those names, or a
+// word where the options or the other rows have numbers or times.
+func (o *Options) voteWithNames(r *record, byRows votes) votes {
+	lacksType := func(name string) bool { return o.Types[strings.ToLower(name)] == "" }
+	same, misfit := true, byRows.isHeader() && slices.ContainsFunc(o.Names, lacksType)
+	for i, name := range o.Names {
+		same = same && foldName(r.at(i)) == foldName(name)
+		typed := parseType(o.Types[strings.ToLower(name)]).notations&(numbers|times) != 0
+		misfit = misfit || typed && shapeOf(r.at(i)) == wordShape
+	}
+	if same || misfit && byRows.values == 0 {
+		return votes{names: 1}
+	}
+	return votes{values: 1}
+}
+
 // readHeader takes the names from a record, and the units from the next if it has some.
 func (l *layout) readHeader(head *record, below []*record) {
 	o, header := l.options, []*record{head}
+	l.named = true
 	for i := range l.names {
 		if l.names[i] = head.at(i); head.cells[i].isWhiteSpace() {
 			l.report("the name of column %d is only white space and was left out", i+1)
 		}
 		l.distinctHeader = l.distinctHeader || shapeOf(l.names[i]) == wordShape && sampleColumn(below, i).shape > wordShape
 	}
-	if !o.KeepRows && !o.AllText && len(below) > 1 && isUnits(below[0], below[1:]) && len(below[0].cells) <= len(l.names) {
+	if !o.KeepRows && !o.AllText && o.Kind == 0 && len(below) > 1 && isUnits(below[0], below[1:]) &&
+		len(below[0].cells) <= len(l.names) {
 		header = append(header, below[0])
 		l.units = below[0].texts()
 		effect := "became comments of the columns"

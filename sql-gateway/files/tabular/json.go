@@ -44,17 +44,27 @@ type jsonFile struct {
 	byLine  bool   // no row spans lines, so a malformed line does not affect the next
 	// index maps a key to its indexes in the names. It has several if an object repeats the key.
 	index map[string][]int
+	// listed has the results of foldName for InPlace.Names, or is nil. It is immutable.
+	listed map[string]bool
 	// shapeName is the name of the column of geometries if the rows are GeoJSON features, and otherwise empty.
 	shapeName string
 	crs       []byte // the member of a FeatureCollection
 	// ownIDs is set if the column id has the ids of the features, and not their properties of that name. The first feature decides.
 	ownIDs bool
+	// linesBefore is the number of lines of the file before the text, if that is only a range of it.
+	linesBefore int
 }
 
 func (l *layout) detectJSON(ctx context.Context, sample []byte) error {
 	o := l.options
 	j := &jsonFile{layout: l, wrapped: sample[0] == '{' || jsonRowArray.Match(sample), index: make(map[string][]int)}
-	l.json, l.scan, l.keyed = true, j.scanRows, true
+	l.json, l.scan, l.keyed, l.objects = true, j.scanRows, true, j
+	if o.Names != nil {
+		j.listed = make(map[string]bool)
+		for _, name := range o.Names {
+			j.listed[foldName(name)] = true
+		}
+	}
 	if o.JSONPath != jsonRoot {
 		j.path = o.JSONPath
 	}
@@ -96,6 +106,7 @@ func (j *jsonFile) eachRow(ctx context.Context, read func(n int), fn func(*recor
 		var r record
 		var stopped error
 		in, rows := newJSONReader(text, j.options.Comment), 0
+		in.line += j.linesBefore
 		emit := func(value []byte, line int, omitted string) {
 			if r = (record{cells: r.cells[:0], line: line, raw: value, omitted: omitted}); in.err == nil {
 				stopped = fn(&r)
@@ -129,7 +140,9 @@ func (j *jsonFile) eachRow(ctx context.Context, read func(n int), fn func(*recor
 				row()
 			}
 		}
-		if in.err != nil && stopped == nil {
+		if in.err != nil && stopped == nil && j.linesBefore > 0 {
+			return fmt.Errorf("%s: line %d: %w", j.file.Name, in.line, in.err)
+		} else if in.err != nil && stopped == nil {
 			return fmt.Errorf("%s: line %d, object %d: %w", j.file.Name, in.line, rows+1, in.err)
 		}
 		return stopped
@@ -177,6 +190,9 @@ func (j *jsonFile) fill(r *record) error {
 		}
 	}
 	return eachMember(row, func(key, member []byte) error {
+		if j.ignores(key) {
+			return nil
+		}
 		c, err := j.cellOf(r, key, member)
 		if j.keyed && c.form == absent {
 			c.text = member
@@ -195,4 +211,12 @@ func (j *jsonFile) fill(r *record) error {
 		}
 		return err
 	})
+}
+
+// ignores reports whether the options list the columns, and a key is none of them.
+func (j *jsonFile) ignores(key []byte) bool {
+	if !j.keyed || j.listed == nil || j.index[string(key)] != nil {
+		return false
+	}
+	return !j.listed[foldName(string(key))]
 }

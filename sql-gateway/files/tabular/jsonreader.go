@@ -76,6 +76,9 @@ func (j *jsonReader) value(wholeLine bool) []byte {
 			n = len(line)
 		}
 		for ; n < len(text) && !(complete && strings.IndexByte(jsonSpace+`,:[]{}"`, text[n]) >= 0); n++ {
+			if nesting.depth > 0 {
+				n = nesting.skip(text, n)
+			}
 			if text[n] == '\n' && nesting.inString { // only an object on a line of its own shows where the next value begins
 				start := string(j.buf) + string(text[:n])
 				complete = !strings.Contains(start, "\n") && strings.HasSuffix(strings.TrimRight(start, jsonSpace+","), "}")

@@ -34,6 +34,36 @@ func (n *jsonNesting) add(c byte) bool {
 	return n.depth <= 0 && !n.inString
 }
 
+// jsonMarks has the bytes that may matter to the structure of JSON, outside of strings and within them.
+var jsonMarks = func() (marks [2][256]bool) {
+	for i, set := range []string{`"{}[],:`, "\"\\\n"} {
+		for _, c := range []byte(set) {
+			marks[i][c] = true
+		}
+	}
+	return marks
+}()
+
+// skip passes the bytes from text[at] that change nothing and separate nothing, but not the last byte.
+func (n *jsonNesting) skip(text []byte, at int) int {
+	marks := &jsonMarks[0]
+	if n.inString {
+		marks = &jsonMarks[1]
+	}
+	for last := len(text) - 1; at < last && !n.escape && !marks[text[at]]; {
+		at++
+	}
+	return at
+}
+
+// trimJSON removes the white space around a value.
+func trimJSON(value []byte) []byte {
+	if n := len(value); n > 0 && value[0] > ' ' && value[n-1] > ' ' {
+		return value
+	}
+	return bytes.Trim(value, jsonSpace)
+}
+
 // splitJSONLine returns the objects and arrays of a line if it has nothing else, and otherwise the whole line.
 func splitJSONLine(line []byte) (values [][]byte) {
 	var nesting jsonNesting
@@ -85,12 +115,13 @@ func eachMember(value []byte, fn func(key, member []byte) error) (err error) {
 	var key []byte
 	begin := 1
 	for i := 1; i < len(value); i++ {
+		i = nesting.skip(value, i)
 		c := value[i]
 		if nesting.depth > 0 || nesting.inString || c != ',' && c != ':' && i < len(value)-1 {
 			nesting.add(c)
 			continue
 		}
-		member := bytes.Trim(value[begin:i], jsonSpace)
+		member := trimJSON(value[begin:i])
 		if begin = i + 1; c == ':' {
 			key, err = unquoteJSON(member)
 		} else if len(member) > 0 {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/scree-db/scree/internal/files/arrowfile"
 	"github.com/scree-db/scree/internal/files/parquet"
 )
 
@@ -39,7 +40,8 @@ type layout struct {
 	styles  []style // of the cells that have a given type, if bad rows are skipped
 	omits   bool    // the survey has left out records that WriteRejects lists
 
-	json bool
+	json    bool
+	objects *jsonFile // reads the rows of a JSON file
 	// keyed is true for JSON objects. There an absent cell has the text null, unless the object lacks the key.
 	keyed bool
 
@@ -57,6 +59,7 @@ type layout struct {
 	// skip is the number of records before the first row. end, if it is not 0, is the number of records before the footer.
 	skip, end int
 	header    []*record // the names and units, if their repetitions are detected
+	named     bool      // the file has a header
 	// distinctHeader is true if a name does not fit the type of its column, so that a repetition is not a row.
 	distinctHeader bool
 	// usualCells is the number of cells of a row, or 0 if comments are not detected. typedStart is true if the first is not text.
@@ -104,6 +107,8 @@ func detectLayouts(ctx context.Context, f File, o *Options) ([]*layout, error) {
 		return l.detectZip(ctx)
 	case strings.HasPrefix(head, parquet.Magic) && strings.ContainsAny(head, "\x00\x15"):
 		err = l.detectParquet(ctx)
+	case strings.HasPrefix(head, arrowfile.FileMagic), strings.HasPrefix(head, arrowfile.StreamMagic):
+		err = l.detectArrow(ctx, strings.HasPrefix(head, arrowfile.StreamMagic))
 	default:
 		err = l.detectText(ctx, start)
 	}
@@ -135,8 +140,10 @@ func (l *layout) detectText(ctx context.Context, head []byte) (err error) {
 	for o.Comment != "" && bytes.HasPrefix(start, []byte(o.Comment)) && len(firstLine(start)) > 0 {
 		start = bytes.TrimLeft(start[len(firstLine(start)):], jsonSpace)
 	}
-	if l.unit = "line"; o.Separator == "" && o.Dialect == "" && isJSON(start) {
+	if l.unit = "line"; o.Separator == "" && o.Dialect == "" && o.Kind != DelimitedText && isJSON(start) {
 		return l.detectJSON(ctx, start)
+	} else if o.Kind == JSONText {
+		return fmt.Errorf("%s: the file does not begin with a JSON object or array", l.file.Name)
 	}
 	if err := l.detectDialect(ctx, sample); err != nil {
 		return err

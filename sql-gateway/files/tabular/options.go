@@ -50,11 +50,42 @@ type Options struct {
 	Member string
 	// Target is the table that the rows will be loaded into, if it already exists.
 	Target *Target
+	// InPlace is for files that are queried and not imported.
+	InPlace
 	// Read, if not nil, is called with the number of file bytes read since its last call.
 	Read func(n int)
 	// Spell formats an option of Set for messages. If it is nil, options appear as command-line flags.
 	Spell func(name, value string) string
 }
+
+// InPlace has the options of DetectText.
+type InPlace struct {
+	// Kind is the kind of text that the files must have. Every record below the header is then a row, and text
+	// columns keep the spaces around their cells.
+	Kind TextKind
+	// SampleLines is the number of lines from which the encoding is detected. If it is 0, all lines are read.
+	SampleLines int
+	// Names replaces the names of the first columns of delimited text. For JSON, it lists the only keys that matter.
+	Names []string
+	// Nulls lists the cells without quotes that are NULL. Unless it has the empty one, that is an empty string in a text column.
+	Nulls []string
+	// Quote replaces the double quote, and NoQuotes makes quotes ordinary characters. EscapedQuotes lets a backslash escape a quote.
+	Quote                   byte
+	NoQuotes, EscapedQuotes bool
+	// FullRows makes a row with too few cells an error.
+	FullRows bool
+	// SpanMax, if not 0, bounds the bytes of a record that has a quoted line break.
+	SpanMax int
+}
+
+// TextKind distinguishes the formats of text files. The zero value detects it.
+type TextKind uint8
+
+// Values of TextKind.
+const (
+	DelimitedText TextKind = iota + 1
+	JSONText
+)
 
 // Header specifies whether a file has a header with column names.
 type Header uint8

@@ -41,22 +41,25 @@ type parquetFile struct {
 func (l *layout) detectParquet(ctx context.Context) error {
 	p := &parquetFile{layout: l, leaves: make(map[int]leaf)}
 	l.format, l.scan = "Parquet", p.scanRows
-	return l.file.withParquet(ctx, nil, func(file *parquet.File) error {
-		for _, n := range file.Fields {
-			if hasVariant(n) {
-				return fmt.Errorf("%s: column %s: the Parquet type VARIANT is not supported", l.file.Name, shorten(n.Name))
-			}
-			declared := "JSON"
-			if !isNested(n) {
-				declared = leafOf(n).declared
-			}
-			l.reportLeaves(n, file.Leaves[n.First:n.End])
-			l.names, l.declared = append(l.names, n.Name), append(l.declared, declared)
+	return l.file.withParquet(ctx, nil, p.describe)
+}
+
+// describe takes the names and types of the columns from a schema and its metadata.
+func (p *parquetFile) describe(file *parquet.File) error {
+	for _, n := range file.Fields {
+		if hasVariant(n) {
+			return fmt.Errorf("%s: column %s: the Parquet type VARIANT is not supported", p.file.Name, shorten(n.Name))
 		}
-		p.readGeometries(file)
-		p.readHints(file)
-		return nil
-	})
+		declared := "JSON"
+		if !isNested(n) {
+			declared = leafOf(n).declared
+		}
+		p.reportLeaves(n, file.Leaves[n.First:n.End])
+		p.names, p.declared = append(p.names, n.Name), append(p.declared, declared)
+	}
+	p.readGeometries(file)
+	p.readHints(file)
+	return nil
 }
 
 // reportLeaves reports the leaves of a column whose Parquet type has no counterpart in SQL.
@@ -112,23 +115,33 @@ func hasVariant(n *parquet.Node) bool {
 	return is || slices.ContainsFunc(n.Children, hasVariant)
 }
 
+func (p *parquetFile) newAssembler(file *parquet.File) *assembler {
+	a := &assembler{fields: file.Fields}
+	for i, n := range file.Leaves {
+		if a.leaves = append(a.leaves, p.leaves[i]); a.leaves[i].append == nil {
+			a.leaves[i] = leafOf(n)
+		}
+	}
+	return a
+}
+
+// addIndex adds the cell of the pandas index to a record, if that is a column.
+func (p *parquetFile) addIndex(r *record) {
+	if p.index != nil {
+		r.cells = append(r.cells, cell{strconv.AppendInt(nil, p.index.Start+int64(r.line-1)*p.index.Step, 10), numeric})
+	}
+}
+
 // scanRows implements layout.scan.
 func (p *parquetFile) scanRows(ctx context.Context, read func(n int), fn func(*record) error) error {
 	return p.file.withParquet(ctx, read, func(file *parquet.File) error {
-		a := assembler{fields: file.Fields}
-		for i, n := range file.Leaves {
-			if a.leaves = append(a.leaves, p.leaves[i]); a.leaves[i].append == nil {
-				a.leaves[i] = leafOf(n)
-			}
-		}
+		a := p.newAssembler(file)
 		var stopped error
 		err := file.Rows(func(columns []*parquet.Column) error {
 			if err := a.readRow(columns); err != nil {
 				return err
 			}
-			if r, index := &a.record, p.index; index != nil {
-				r.cells = append(r.cells, cell{strconv.AppendInt(nil, index.Start+int64(r.line-1)*index.Step, 10), numeric})
-			}
+			p.addIndex(&a.record)
 			if stopped = fn(&a.record); stopped == nil && a.record.line%4096 == 0 { // a few bytes can hold many rows
 				stopped = context.Cause(ctx)
 			}

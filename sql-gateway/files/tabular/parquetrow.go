@@ -141,11 +141,16 @@ func (a *assembler) appendLeaf(n *parquet.Node, key bool) {
 	if c.Definition < n.Definition {
 		a.fail(fmt.Errorf("%w: column %q lacks a required value", parquet.ErrDamaged, n.Name))
 	}
-	if !a.hasRoom(len(c.Value)) {
-		return
+	if a.hasRoom(len(c.Value)) {
+		a.appendScalar(n, c.Value, key)
+		a.fail(c.Next())
 	}
+}
+
+// appendScalar appends a value of a leaf as JSON.
+func (a *assembler) appendScalar(n *parquet.Node, v []byte, key bool) {
 	var f form
-	switch a.scratch, f = a.leaves[n.First].append(a.scratch[:0], c.Value); {
+	switch a.scratch, f = a.leaves[n.First].append(a.scratch[:0], v); {
 	case f == octets:
 		a.record.warn("binary strings within nested values are in base64")
 		a.buf = append(base64.StdEncoding.AppendEncode(append(a.buf, '"'), a.scratch), '"')
@@ -157,5 +162,4 @@ func (a *assembler) appendLeaf(n *parquet.Node, key bool) {
 	default:
 		a.buf = append(a.buf, a.scratch...)
 	}
-	a.fail(c.Next())
 }

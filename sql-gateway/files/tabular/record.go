@@ -5,9 +5,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
+	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,19 +28,23 @@ const (
 // errQuote is the cause of errors about quotes.
 var errQuote = errors.New("a quote is not closed")
 
+var errSpan = errors.New("within the size that a row may have")
+
 // recordReader splits a text into records. A quote within a quoted cell is doubled. A quote in the middle of a cell is an ordinary
 // character.
 type recordReader struct {
 	dialect
-	lines    *bufio.Scanner
-	searched int    // the number of bytes in which splitLine has found no line ending
-	unread   []byte // lines to read again, after a malformed record
-	failed   int    // the last line of that record; a quote that is open before it would fail there again
-	opened   int    // the last line whose quoted cell may not have ended in it, or 0
-	line     int    // number of the line read last
-	text     []byte // that line
-	buf      []byte // the cells of the record, back to back
-	record   record
+	lines     *bufio.Scanner // nil if the whole text is in unread; the cells of all records then stay valid
+	searched  int            // the number of bytes in which splitLine has found no line ending
+	unread    []byte         // lines to read again, after a malformed record
+	failed    int            // the last line of that record; a quote that is open before it would fail there again
+	opened    int            // the last line whose quoted cell may not have ended in it, or 0
+	line      int            // number of the line read last
+	text      []byte         // that line
+	buf       []byte         // the cells of the record, back to back
+	record    record
+	plain     bool // the cells are in text instead
+	exhausted bool // a line beyond the end was needed
 }
 
 func newRecordReader(r io.Reader, d dialect) *recordReader {
@@ -89,8 +95,18 @@ func (l *layout) checkRecord(s *recordReader, r *record) {
 			r.warn("a quoted cell spans lines that would be complete rows without its quotes")
 		}
 	}
-	if r.fault == nil {
+	switch {
+	case r.fault == nil && s.plain:
+		r.fault = l.checkText(r, s.text)
+	case r.fault == nil:
 		r.fault = l.checkText(r, s.buf)
+	case errors.Is(r.fault, errSpan):
+		r.fault = fmt.Errorf("%w; %s raises that", r.fault, o.spell("span", ""))
+	}
+	for i := 0; len(o.Nulls) > 0 && i < len(r.cells); i++ {
+		if c := r.cells[i]; c.form != quoted && slices.Contains(o.Nulls, string(c.text)) {
+			r.cells[i] = cell{}
+		}
 	}
 }
 
@@ -119,7 +135,9 @@ func (s *recordReader) mergesRows() (possible, likely bool) {
 // next returns the next record, which is valid until the next call. At the end it returns io.EOF.
 func (s *recordReader) next() (_ *record, err error) {
 	r := &s.record
-	*r, s.buf = record{cells: r.cells[:0], raw: r.raw[:0], line: s.line + 1}, s.buf[:0]
+	cells, raw := r.cells[:0], r.raw[:0]
+	*r = record{}
+	r.cells, r.raw, r.line, s.buf, s.plain = cells, raw, s.line+1, s.emptyBuffer(), false
 	if s.text, err = s.readLine(); err != nil {
 		return nil, err
 	}
@@ -131,6 +149,9 @@ func (s *recordReader) next() (_ *record, err error) {
 		return r, nil
 	case len(content) == 0 && s.null != "NULL":
 		r.cells = append(r.cells, cell{form: bare})
+		return r, nil
+	case s.splitPlain(content):
+		s.plain = true
 		return r, nil
 	}
 	for at := 0; at >= 0; {
@@ -151,6 +172,89 @@ func (s *recordReader) next() (_ *record, err error) {
 	return r, nil
 }
 
+// emptyBuffer returns the buffer for the cells of the next record.
+func (s *recordReader) emptyBuffer() []byte {
+	const block, least = 32 << 10, 1 << 10
+	switch {
+	case s.lines != nil || len(s.buf) == 0:
+		return s.buf[:0]
+	case cap(s.buf)-len(s.buf) < least:
+		return make([]byte, 0, block)
+	}
+	return s.buf[len(s.buf):]
+}
+
+// splitPlain is the fast path for a line that is a record, and whose cells are parts of it: they have no escapes and no inner
+// quotes. It leaves other lines to cell.
+func (s *recordReader) splitPlain(line []byte) bool {
+	if len(s.separator) > 1 || s.separator == " " || s.gap > 0 || (s.escapes || s.escapedQuotes) && bytes.IndexByte(line, '\\') >= 0 {
+		return false
+	}
+	cells, separator, quote := s.record.cells, s.separator[0], s.quote()
+	for at := 0; at <= len(line); {
+		rest := line[at:]
+		if len(rest) > 0 && (rest[0] == quote || rest[0] == ' ') && !s.noQuotes {
+			if rest[0] == quote {
+				end := bytes.IndexByte(rest[1:], quote) + 1
+				if end == 0 || end+1 < len(rest) && rest[end+1] != separator {
+					return false
+				}
+				cells, at = append(cells, cell{rest[1:end], quoted}), at+end+2
+				continue
+			} else if text := bytes.TrimLeft(rest, " "); len(text) > 0 && text[0] == quote {
+				return false
+			}
+		}
+		text := rest[:indexOrEnd(rest, separator)]
+		at += len(text) + 1
+		if s.null == "" {
+			cells = append(cells, cell{text, s.spacing(text)})
+		} else if f := s.bareForm(text); f == absent {
+			cells = append(cells, cell{})
+		} else {
+			cells = append(cells, cell{text, f})
+		}
+	}
+	if len(cells) > columnsMax {
+		return false
+	}
+	s.record.cells = cells
+	return true
+}
+
+// indexOrEnd returns the index of c, or the length of text. Cells are short, so it compares words instead of calling IndexByte.
+func indexOrEnd(text []byte, c byte) (at int) {
+	const ones, signs = 0x0101010101010101, 0x8080808080808080
+	for ; at+8 <= len(text); at += 8 {
+		word := binary.LittleEndian.Uint64(text[at:]) ^ ones*uint64(c)
+		if zeros := (word - ones) &^ word & signs; zeros != 0 {
+			return at + bits.TrailingZeros64(zeros)/8
+		}
+	}
+	for at < len(text) && text[at] != c {
+		at++
+	}
+	return at
+}
+
+// bareForm returns the form of a cell without quotes and escapes.
+func (d *dialect) bareForm(text []byte) form {
+	switch {
+	case d.null != "" && string(text) == d.null:
+		return absent
+	case d.null != "" && d.escapes && len(text) == 0, d.null == "NULL":
+		return quoted
+	}
+	return d.spacing(text)
+}
+
+func (d *dialect) spacing(text []byte) form {
+	if d.keepSpaces || d.keepControls && len(text) > 0 && text[0] != ' ' && text[len(text)-1] != ' ' {
+		return spaced
+	}
+	return bare
+}
+
 // reject makes the first line of the current record a malformed record of one cell. Its other lines are read again.
 func (s *recordReader) reject(fault error) {
 	r := &s.record
@@ -167,6 +271,9 @@ func (s *recordReader) readLine() (line []byte, _ error) {
 	case len(s.unread) > 0:
 		_, line, _ = s.splitLine(s.unread, true)
 		s.unread = s.unread[len(line):]
+	case s.lines == nil:
+		s.exhausted = true
+		return nil, io.EOF
 	case s.lines.Scan() && s.lines.Err() == nil:
 		line = s.lines.Bytes()
 	case errors.Is(s.lines.Err(), bufio.ErrTooLong):
@@ -217,7 +324,7 @@ func (s *recordReader) cell(from int) (next int, _ form, err error) {
 	if s.gap > 0 {
 		from = min(start, s.contentEnd(s.text))
 	}
-	if start < len(s.text) && s.text[start] == '"' && !s.noQuotes {
+	if start < len(s.text) && s.text[start] == s.quote() && !s.noQuotes {
 		return s.quotedCell(from, start)
 	}
 	return s.bareCell(from)
@@ -232,14 +339,10 @@ func (s *recordReader) bareCell(from int) (next int, _ form, err error) {
 	if at >= 0 {
 		end, next = from+at, from+at+len(s.separator)
 	}
-	text, f := s.text[from:end], bare
-	switch {
-	case s.null != "" && string(text) == s.null:
+	text := s.text[from:end]
+	f := s.bareForm(text)
+	if f == absent {
 		return next, absent, nil
-	case s.null != "" && s.escapes && len(text) == 0, s.null == "NULL":
-		f = quoted
-	case s.keepSpaces, s.keepControls && len(text) > 0 && text[0] != ' ' && text[len(text)-1] != ' ':
-		f = spaced
 	}
 	if s.escapes && bytes.IndexByte(text, '\\') >= 0 {
 		next, err = s.escapedCell(from)
@@ -304,23 +407,23 @@ func (s *recordReader) unescape(text []byte) int {
 
 // quotedCell reads the cell that begins at s.text[from] and has its opening quote at s.text[quote].
 func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error) {
-	line, begin, stray := s.line, len(s.buf), false
+	line, begin, stray, mark := s.line, len(s.buf), false, s.quote()
 	for i := quote + 1; ; i = 0 {
 		for text := s.text; i < len(text); i++ {
 			switch c := text[i]; {
-			case c == '\\' && i+1 < len(text) && (s.escapes || s.escapedQuotes && (text[i+1] == '"' || text[i+1] == c)):
+			case c == '\\' && i+1 < len(text) && (s.escapes || s.escapedQuotes && (text[i+1] == mark || text[i+1] == c)):
 				i += s.unescape(text[i+1:])
 			case stray && (s.separatorAt(i) || i >= s.contentEnd(text)): // "Hello" she said
 				s.buf = s.buf[:begin]
 				return s.bareCell(from)
-			case c != '"':
+			case c != mark:
 				s.buf = append(s.buf, c)
-			case i+1 < len(text) && text[i+1] == '"' && !(stray && s.cellEnd(i+2) != 0):
+			case i+1 < len(text) && text[i+1] == mark && !(stray && s.cellEnd(i+2) != 0):
 				i++
 				s.buf = append(s.buf, c)
 			case s.cellEnd(i+1) != 0:
 				if stray {
-					if bytes.Count(s.buf[begin:], []byte(`"`))%2 == 1 {
+					if bytes.Count(s.buf[begin:], []byte{mark})%2 == 1 {
 						s.opened = line
 					}
 					s.record.warnWith("a cell with quotes that are not doubled lost its outer quotes",
@@ -343,6 +446,8 @@ func (s *recordReader) quotedCell(from, quote int) (next int, _ form, err error)
 			return 0, 0, fmt.Errorf("line %d: unterminated quoted cell: %w", line, errQuote)
 		} else if err != nil {
 			return 0, 0, err
+		} else if s.spanMax > 0 && len(s.record.raw) > s.spanMax {
+			return 0, 0, fmt.Errorf("line %d: %w %w", line, errQuote, errSpan)
 		}
 	}
 }

@@ -41,8 +41,9 @@ func (t *Table) printLoss(c *column, k notation) string {
 	// Where commas separate cells, one within a cell may separate the items of a list.
 	list := k == commaNumber && foreign && c.file().dialect.separator == ","
 	pairs := (list || k == pointNumber && p.with(fractional).n == values) && max(p.most.digits, p.most.scale) <= 2
+	amount := numbers.has(k) && p.has(quantity|fractional|thousands) // spreadsheets pad these, to align them with (1.00)
 	for _, l := range []loss{
-		{true, c.cells.with(ownSpaces), "{example} has spaces that are part of the value"},
+		{!amount, c.cells.with(ownSpaces), "{example} has spaces that are part of the value"},
 		{values+c.cells.with(missing).n+c.cells.with(emptyString).n < int(t.Rows), c.cells.with(emptyString),
 			"it has both NULL and empty strings, first in {at}"},
 		{p.has(huge) || p.most.digits+p.most.scale > precisionMax, p.with(beyondDouble), "no numeric type holds all of its digits"},

@@ -27,21 +27,9 @@ func (l *layout) scanBody(ctx context.Context, read func(n int), fn func(*record
 	n := 0
 	return l.scan(ctx, read, func(r *record) error {
 		n++
-		switch r.number = n; {
-		case l.isComment(r):
-			r.omitted, r.fault = commentLine, nil
-		case n <= l.skip:
-			return nil
-		case slices.ContainsFunc(l.header, r.repeats) && (l.distinctHeader || bytes.HasPrefix(r.raw, []byte("\ufeff"))):
-			r.omitted = repeatedHeader
-		case l.options.SkipBadRows:
-			if r.fault = cmp.Or(r.fault, l.checkWidth(r), l.checkTypes(r)); errors.As(r.fault, new(*AmbiguousError)) {
-				return r.fault
-			} else if r.fault != nil {
-				r.omitted = badRow
-			}
-		case r.fault != nil:
-			return l.badRecord(r.fault)
+		r.number = n
+		if inBody, err := l.classify(r); !inBody {
+			return err
 		}
 		if l.end > 0 && n > l.end && r.omitted == "" {
 			return nil
@@ -50,10 +38,35 @@ func (l *layout) scanBody(ctx context.Context, read func(n int), fn func(*record
 	})
 }
 
-// detectsRows reports whether titles, comments, repeated headers, totals and notes are recognized and left out.
-func (l *layout) detectsRows() bool {
+// classify marks a record if it is left out. It returns false for one above the first row, and with an error.
+func (l *layout) classify(r *record) (inBody bool, _ error) {
+	switch {
+	case l.isComment(r):
+		r.omitted, r.fault = commentLine, nil
+	case r.number <= l.skip:
+		return false, nil
+	case slices.ContainsFunc(l.header, r.repeats) && (l.distinctHeader || bytes.HasPrefix(r.raw, []byte("\ufeff"))):
+		r.omitted = repeatedHeader
+	case l.options.SkipBadRows:
+		if r.fault = cmp.Or(r.fault, l.checkWidth(r), l.checkTypes(r)); errors.As(r.fault, new(*AmbiguousError)) {
+			return false, r.fault
+		} else if r.fault != nil {
+			r.omitted = badRow
+		}
+	case r.fault != nil:
+		return false, l.badRecord(r.fault)
+	}
+	return true, nil
+}
+
+// detectsTitles reports whether titles and a second row of names are recognized.
+func (l *layout) detectsTitles() bool {
 	return l.grid && l.options.Target == nil && !l.options.KeepRows && l.options.Dialect != Batch
 }
+
+// detectsRows reports whether comments, repeated headers, totals and notes are recognized and left out too. A query in place never
+// does so: it reports findings only for its sample, and would lose other rows unnoticed.
+func (l *layout) detectsRows() bool { return l.detectsTitles() && l.options.Kind == 0 }
 
 // cutCommentMark removes the # or // that a line begins with.
 func cutCommentMark(line []byte) (rest []byte, found bool) {
@@ -109,7 +122,7 @@ func (l *layout) checkWidth(r *record) error {
 		return nil
 	}
 	extra := record{cells: r.cells[min(l.width, len(r.cells)):]}
-	short := len(r.cells) < l.width && !l.ragged && (l.options.SkipBadRows || l.dialect.gap > 0) && !r.isEmpty()
+	short := len(r.cells) < l.width && !l.ragged && (l.options.SkipBadRows || l.options.FullRows || l.dialect.gap > 0) && !r.isEmpty()
 	if filled, _ := extra.filled(); !short && (filled == 0 || l.widens()) {
 		return nil
 	}
@@ -168,5 +181,6 @@ func (l *layout) isRow(r *record) bool {
 	if len(r.cells) <= 1 && l.width > 1 { // an empty line
 		return r.at(0) != "" || !r.isEmpty() && r.cells[0].form == absent
 	}
-	return !r.isEmpty() || l.options.KeepRows || l.plain && l.options.Target == nil || l.options.Target != nil && len(r.cells) > 1
+	o := l.options
+	return !r.isEmpty() || o.KeepRows || o.Kind != 0 || l.plain && o.Target == nil || o.Target != nil && len(r.cells) > 1
 }

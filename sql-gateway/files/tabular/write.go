@@ -82,28 +82,37 @@ func (t *Table) convertRow(values [][]byte, l *layout, r *record) error {
 		values[i] = append(values[i][:0], null...)
 	}
 	for i, v := range r.cells[:min(len(r.cells), len(l.columns))] {
-		at, ok := l.columns[i].index, false
-		if at < 0 {
-			continue
-		}
-		switch c := &t.Columns[at]; {
-		case c.sql.shape != nil:
-			if values[at], ok = c.appendShape(values[at][:0], l, i, v); !ok {
-				return errChanged
+		if at := l.columns[i].index; at >= 0 {
+			var err error
+			if values[at], err = t.Columns[at].appendCell(values[at][:0], l, i, v); err != nil {
+				return err
 			}
-			continue
-		case c.sql.members != nil && c.isIndex(v):
-			return fmt.Errorf("%s is not a member of column %s", v.text, c.Name)
-		case c.notation == nested && v.form == textual && l.json: // the strings of a JSON file stay strings
-			v = cell{value.AppendJSONQuoted(nil, v.text), document}
-		case c.sql.name == "TIME":
-			v = l.asTime(i, v)
-		}
-		if values[at], ok = t.Columns[at].appendValue(values[at][:0], v); !ok {
-			return errChanged
 		}
 	}
 	return nil
+}
+
+// appendCell appends cell i of a record of l as a value of the column.
+func (out *Column) appendCell(dst []byte, l *layout, i int, v cell) (_ []byte, err error) {
+	c := &out.conversion
+	switch {
+	case c.sql.members != nil && c.isIndex(v):
+		return dst, fmt.Errorf("%s is not a member of column %s", v.text, out.Name)
+	case c.notation == nested && v.form == textual && l.json: // the strings of a JSON file stay strings
+		v = cell{value.AppendJSONQuoted(nil, v.text), document}
+	case c.sql.name == "TIME":
+		v = l.asTime(i, v)
+	}
+	var ok bool
+	if c.sql.shape != nil {
+		dst, ok = c.appendShape(dst, l, i, v)
+	} else {
+		dst, ok = c.appendValue(dst, v)
+	}
+	if !ok {
+		return dst, errChanged
+	}
+	return dst, nil
 }
 
 func hasByteOrderMark(line []byte) bool {

@@ -51,6 +51,8 @@ var ErrInterrupted = errors.New("an exchange between stores was interrupted")
 type ExchangeOptions struct {
 	// Ranges has the key ranges of each scan. Tasks run on the stores that lead their regions.
 	Ranges [][]kvclient.KeyRange
+	// AllStores adds the other stores, for a scan of files.
+	AllStores bool
 	// Rows is the estimated size of the largest input. A store has one task for each RowsPerTask of its part, within bounds.
 	Rows, RowsPerTask float64
 	// Needs lists the features that the plan uses beyond feature.RowExchange.
@@ -108,6 +110,14 @@ func NewExchange(ctx context.Context, c *kvclient.Client, opts ExchangeOptions) 
 		}
 	}
 	leaders := map[uint64]bool{}
+	if opts.AllStores {
+		if opts.Repeated { // the list may have a dead store, which SelectFiles does without
+			return nil, ErrNoExchange
+		}
+		for _, store := range c.ExchangeMembers(ctx) {
+			leaders[store.Id] = true
+		}
+	}
 	for _, ranges := range opts.Ranges {
 		if opts.Repeated {
 			if err := awaitLeaders(ctx, c, opts.TS, ranges); err != nil {

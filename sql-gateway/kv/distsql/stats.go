@@ -23,6 +23,8 @@ type Stats struct {
 	TotalKeys     uint64             // versions walked over
 	Executors     []executor.Summary // in DAG order, summed over tasks
 	Shares        Shares             // of each store, if these exchange rows
+	// Failure is why a store has not delivered a part of a scan of files, or "".
+	Failure string
 
 	now        func() time.Time // may be nil
 	begin, end time.Time        // of the first task and the last

@@ -30,6 +30,10 @@ type Store interface {
 	Query(
 		ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink func(executor.Batch) error,
 	) (*coprocessor.Response, error)
+	// ScanFiles is Query for a dag.RequestFiles. Its batches are always dense, and belong to sink.
+	ScanFiles(
+		ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink func(executor.Batch) error,
+	) (*coprocessor.Response, error)
 }
 
 // call returns the kvclient.Call that streams a store's rows into out. For the input of an exchange, the call sends them to the

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -31,8 +32,8 @@ type consistentReads struct {
 }
 
 // beginConsistentReads follows the choice of an attempt's timestamp. early is set if the last attempt ended with errEarlySnapshot.
-func (s *Statement) beginConsistentReads(ctx context.Context, early bool) error {
-	in := s.Txn.situation(s.Intent)
+func (s *Statement) beginConsistentReads(ctx context.Context, early bool) (err error) {
+	in := s.Txn.situation(s.Purpose)
 	in.nested = s.Inner
 	switch how := in.consistentRead(s.Sources, s.Query != nil); {
 	case !early:
@@ -40,13 +41,11 @@ func (s *Statement) beginConsistentReads(ctx context.Context, early bool) error 
 	case how == validatedSources:
 		s.Search.consistent = consistentReads{}
 	default:
-		s.Txn.AdvanceSnapshot()
-		s.Search.consistent = consistentReads{how: heldSnapshot, took: !s.Txn.fixed.Swap(true)}
+		s.Txn.snap.advance() // under READ COMMITTED, even if the statement has fixed it before its first attempt
+		s.Search.consistent = consistentReads{how: heldSnapshot}
+		s.Search.consistent.took, err = s.Txn.snap.establish(ctx)
 	}
-	if !s.Search.consistent.took {
-		return nil
-	}
-	return s.Txn.validateProvisionalReads(ctx)
+	return err
 }
 
 // endConsistentReads follows an attempt. One that has failed gives up the snapshot that it has taken. So does a provisional
@@ -55,27 +54,26 @@ func (s *Statement) endConsistentReads(err error) {
 	switch c := &s.Search.consistent; {
 	case !c.took:
 	case err != nil || s.Provisional && s.Txn.readCommitted:
-		s.Txn.fixed.Store(false)
+		s.Txn.snap.release()
 	case s.Provisional && len(c.ranges) <= rangesPerBatch:
-		s.Txn.fixed.Store(false)
-		s.Txn.provisional.add(c.ranges, s.Txn.SnapshotTS())
+		s.Txn.snap.makeProvisional(c.ranges)
 	}
 }
 
-// HasConsistentReads reports whether the scans without a locking clause need ConsistentRead instead of Table.
+// HasConsistentReads reports whether the scans without a locking clause need ConsistentRead instead of Reference.
 func (s *Search) HasConsistentReads() bool {
 	return s != nil && (s.consistent.how == heldSnapshot || s.consistent.how == validatedSnapshot)
 }
 
-// ValidatesSource reports whether the reads of a table need ValidateLater, besides Table. def may be nil.
-func (s *Search) ValidatesSource(def *schema.Table) bool {
-	return s != nil && s.consistent.how == validatedSources && def != nil && !schema.IsTemporary(def.ID) && !s.st.IsTarget(def.ID)
+// ValidatesSource reports whether the reads of a table in a role need ValidateLater, besides Reference. def may be nil.
+func (s *Search) ValidatesSource(def *schema.Table, role logical.Role) bool {
+	return s != nil && s.consistent.how == validatedSources && def != nil && !schema.IsTemporary(def.ID) && !role.Target
 }
 
 // ConsistentRead precedes a scan of ranges, which must not change. If it returns true, each step of the scan has to run in
 // Transaction.InSnapshot.
 func (s *Search) ConsistentRead(ctx context.Context, ranges []kvclient.KeyRange) (inSnapshot bool, err error) {
-	s.st.Txn.recordAction(unsearchedRead, s.st.Intent)
+	s.st.Txn.recordAction(unsearchedRead, s.st.Purpose)
 	if c := &s.consistent; c.how == heldSnapshot {
 		if c.took {
 			c.record(ranges)
@@ -89,7 +87,7 @@ func (s *Search) ConsistentRead(ctx context.Context, ranges []kvclient.KeyRange)
 func (s *Search) ValidateLater(ctx context.Context, ranges ...kvclient.KeyRange) error {
 	c, txn := &s.consistent, s.st.Txn
 	if c.ts == 0 {
-		if err := txn.EnsureSnapshot(ctx); err != nil {
+		if err := txn.snap.ensure(ctx); err != nil {
 			return err
 		}
 		c.ts = txn.ReadTS()
@@ -106,8 +104,7 @@ func (c *consistentReads) record(ranges []kvclient.KeyRange) {
 
 // InSnapshot calls read with the snapshot as the read timestamp.
 func (t *Transaction) InSnapshot(read func()) {
-	view := t.View()
-	defer t.SetView(view)
+	defer t.snap.resume(t.View())
 	t.EndStatement()
 	read()
 }
@@ -126,7 +123,7 @@ func (s *Search) confirmConsistentReads(ctx context.Context) error {
 	if len(c.ranges) > rangesPerBatch {
 		return errEarlySnapshot
 	}
-	if err := txn.ReadNewest(ctx); err != nil {
+	if err := txn.readAt(ctx, newest); err != nil {
 		return err
 	}
 	switch changed, err := txn.ChangedSince(ctx, c.ranges, c.ts); {
@@ -137,9 +134,6 @@ func (s *Search) confirmConsistentReads(ctx context.Context) error {
 	case c.how == validatedSources:
 		return nil
 	}
-	if c.took = !txn.fixed.Swap(true); !c.took {
-		return nil
-	}
-	txn.AdvanceSnapshot()
-	return txn.validateProvisionalReads(ctx)
+	c.took, err = txn.snap.establish(ctx)
+	return err
 }

@@ -37,7 +37,7 @@ func (s *Statement) lockContended(ctx context.Context, attempt int, err error) e
 	defer s.SetWaiting(false)
 	return failed.Keys.Each(func(keys [][]byte) error {
 		for batch := range slices.Chunk(slices.SortedFunc(slices.Values(keys), bytes.Compare), contendedBatch) {
-			if err := acquireLatest(ctx, s.Txn.Txn, failed.Lock, batch); err != nil {
+			if err := s.Txn.acquireLatest(ctx, failed.Lock, batch); err != nil {
 				return err
 			}
 		}
@@ -46,18 +46,18 @@ func (s *Statement) lockContended(ctx context.Context, attempt int, err error) e
 }
 
 // acquireLatest locks keys at their latest versions. Each conflict leaves its key locked, so there are at most as many as keys.
-func acquireLatest(ctx context.Context, txn *kvclient.Txn, l record.Lock, keys [][]byte) error {
+func (t *Transaction) acquireLatest(ctx context.Context, l record.Lock, keys [][]byte) error {
 	for conflicts := 0; ; conflicts++ {
-		if err := txn.ReadNewest(ctx); err != nil {
+		if err := t.readAt(ctx, newest); err != nil {
 			return err
 		}
-		err := l.Acquire(ctx, txn, keys)
+		err := l.Acquire(ctx, t.Txn, keys)
 		var changed *kvclient.WriteConflictError
 		if !errors.As(err, &changed) || conflicts == len(keys) {
 			return err
 		}
 		// A request for a single key succeeds in spite of a newer version.
-		if err := l.AcquireAndRead(ctx, txn, [][]byte{changed.Conflict.GetKey()}); err != nil {
+		if err := l.AcquireAndRead(ctx, t.Txn, [][]byte{changed.Conflict.GetKey()}); err != nil {
 			return err
 		}
 	}

@@ -9,8 +9,10 @@
 // COMMITTED, every statement reads the latest committed rows. Under SERIALIZABLE, the snapshot itself moves forward, as long as all
 // earlier reads still hold.
 //
-// Only this package moves the read timestamp of a session's transaction. A statement states its Intent, and the table in policy.go
-// decides what it sees and what it locks. Statement.Run executes one that changes or locks rows. It locks and reads, in one
+// Only snapshot.go moves the snapshot and the read timestamp of a session's transaction. A statement states its Purpose, and the
+// table in policy.go decides what it sees and what it locks.
+//
+// Statement.Run executes one that changes or locks rows. It locks and reads, in one
 // request, the records whose keys the plan knows. After execution it locks the rows that were found in other ways. It retries the
 // statement if one of them has changed since it was read. With range locks, its Search also protects the key ranges that it has
 // read, which replaces the validation of SERIALIZABLE; see docs/internals/range-locks.md.

@@ -68,7 +68,8 @@ func (s *State) OpenAt(ctx context.Context, ts uint64) (*Transaction, error) {
 		s.startTS.Store(0)
 		return nil, err
 	}
-	s.txn = &Transaction{Txn: s.gateway.Client.BeginAt(ts), Snapshot: p, since: time.Now()}
+	kv := s.gateway.Client.BeginAt(ts)
+	s.txn = &Transaction{Txn: kv, Snapshot: p, snap: newSnapshot(kv, nil, false), since: time.Now()}
 	return s.txn, nil
 }
 

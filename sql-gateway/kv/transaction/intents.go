@@ -25,7 +25,7 @@ func (s *Statement) exposeWrites(ctx context.Context) error {
 	if t.declaredTo = min(t.declaredTo, s.UndoTo); s.enclosing == nil {
 		t.declaredTo = s.UndoTo
 	}
-	hidden := t.DeclaresWrites() && (t.noGapLocks || s.Intent == SkipLocked) && (t.declaredTo < s.UndoTo || t.HasPendingIntents())
+	hidden := t.DeclaresWrites() && (t.noGapLocks || s.Purpose == SkipLocked) && (t.declaredTo < s.UndoTo || t.HasPendingIntents())
 	if !hidden || s.readsOnlyByKey() {
 		return nil
 	}
@@ -107,7 +107,7 @@ func (t *Transaction) DeclaresWrites() bool { return t.ranges && t.Pessimistic }
 // HasDeferredLocks reports whether TakeDeferredLocks has to precede a plain query, which may get a new snapshot.
 func (s *State) HasDeferredLocks() bool {
 	t := s.txn
-	return t != nil && t.DeclaresWrites() && !t.fixed.Load() && (t.searching != nil || t.HasPendingIntents())
+	return t != nil && t.DeclaresWrites() && !t.snap.isFixed() && (t.searching != nil || t.HasPendingIntents())
 }
 
 // TakeDeferredLocks takes the locks that earlier and enclosing statements have left for later.

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -29,7 +30,7 @@ func (s *State) UsesRangeLocks() bool {
 		return false
 	}
 	setting := s.vars.At(sysvar.ScreeRangeLocks).Text
-	return (setting == "ON" || setting == "AUTO" && s.vars.Compatibility().LocksRanges()) &&
+	return (setting == "ON" || setting == "AUTO" && s.vars.Compatibility().Has(compat.LocksRanges)) &&
 		s.gateway.Client.Features().Active(feature.RangeLocks)
 }
 

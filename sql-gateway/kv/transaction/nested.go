@@ -38,9 +38,11 @@ func (s *State) RollbackToMark(m Mark) {
 // if that statement is a query.
 func (s *State) Enter(first *Mark, query bool) (leave func()) {
 	if t := s.txn; s.hasStatementSnapshots() && first.txn != t {
-		t.AdvanceSnapshot()
+		t.snap.advance()
 		t.overtaken.since = min(t.overtaken.since, t.Savepoint())
-		t.fixed.Store(query && t.fixed.Load()) // an expression of a procedure has no NewAccess
+		if !query { // an expression of a procedure has no NewAccess
+			t.snap.release()
+		}
 	}
 	s.inner++
 	txn := s.txn
@@ -53,8 +55,8 @@ func (s *State) Enter(first *Mark, query bool) (leave func()) {
 	if first.txn != txn {
 		*first = txn.Mark()
 	}
-	if txn.Pessimistic && !txn.fixed.Load() && !txn.Serializable() {
-		txn.AdvanceSnapshot() // a nested query may fix it, and must see the commits that earlier statements have waited for
+	if txn.Pessimistic && !txn.snap.isFixed() && !txn.Serializable() {
+		txn.snap.advance() // a nested query may fix it, and must see the commits that earlier statements have waited for
 	}
 	view := txn.View()
 	txn.EndStatement()
@@ -62,8 +64,8 @@ func (s *State) Enter(first *Mark, query bool) (leave func()) {
 		s.leave()
 		if s.txn == txn {
 			txn.noteRead()
-			if txn.SetView(view); txn.DeclaresWrites() && txn.searching == nil && txn.ReadTS() < txn.SnapshotTS() {
-				txn.ReadSnapshot() // a nested query has taken the snapshot, before the running one has read anything
+			if txn.snap.resume(view); txn.DeclaresWrites() && txn.searching == nil && txn.ReadTS() < txn.SnapshotTS() {
+				txn.snap.read() // a nested query has taken the snapshot, before the running one has read anything
 			}
 		}
 	}

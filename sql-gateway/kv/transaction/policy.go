@@ -2,19 +2,19 @@ package transaction
 
 import "github.com/scree-db/scree/sql-gateway/meta/schema"
 
-// Intent is the purpose for which a statement reads rows. It changes as more becomes known about the statement:
+// Purpose is the reason for which a statement reads rows. It changes as more becomes known about the statement:
 //
 //	start       Incidental, Query, Unsettled or Change
 //	planned     Unsettled becomes Query if the plan locks nothing
 //	running     a subquery of SET or DO makes it Latest; a plan that locks rows makes it at least LockingRead
 //	skipping    LockingRead and Change become SkipLocked
 //
-// The constants are ordered. An intent that locks rows never returns to one that does not.
-type Intent uint8
+// The constants are ordered. A purpose that locks rows never returns to one that does not.
+type Purpose uint8
 
 const (
 	// Incidental is for statements that read rows only in passing, if at all, such as SHOW and COMMIT.
-	Incidental Intent = iota
+	Incidental Purpose = iota
 	// Query is for a plain query.
 	Query
 	// Latest is for reads of the latest rows without locks, as by the subqueries of SET and DO.
@@ -31,11 +31,11 @@ const (
 )
 
 // Locks reports whether the statement is known to change or lock rows.
-func (i Intent) Locks() bool { return i >= LockingRead }
+func (i Purpose) Locks() bool { return i >= LockingRead }
 
-// For returns the intent of a read of def. Only InnoDB has snapshots, so a query of a temporary table of another engine takes none.
+// For returns the purpose of a read of def. Only InnoDB has snapshots, so a query of another engine's temporary table takes none.
 // No other transaction can change such a table, so every timestamp gives the same rows.
-func (i Intent) For(def *schema.Table) Intent {
+func (i Purpose) For(def *schema.Table) Purpose {
 	if def.Engine != "" && schema.IsTemporary(def.ID) {
 		return max(i, Latest)
 	}
@@ -64,8 +64,8 @@ const (
 	lockRanges            // it also keeps them locked
 )
 
-// Sources says whether a statement also locks the rows that it reads from tables that it neither changes nor names in a locking
-// clause. The rules are InnoDB's.
+// Sources says whether a statement also locks the rows that it reads through table references that it neither changes nor
+// names in a locking clause. The rules are InnoDB's.
 type Sources uint8
 
 const (
@@ -114,7 +114,7 @@ type situation struct {
 	pessimistic bool
 	ranges      bool // the transaction uses range locks
 	noGapLocks  bool // it keeps no ranges locked, because the session's level is READ COMMITTED
-	intent      Intent
+	purpose     Purpose
 	attempt     attempt
 	nested      bool // the statement belongs to a trigger or function
 	fixed       bool // the snapshot must not move
@@ -132,7 +132,7 @@ type policy struct {
 
 // policy is the table of read timestamps and locks. The first row that matches applies.
 //
-//	mode         intent               condition                  timestamp         lock
+//	mode         purpose              condition                  timestamp         lock
 //	-----------  -------------------  -------------------------  ----------------  ---------
 //	optimistic   any that locks                                  unchanged         at commit
 //	             any other                                       snapshot          none
@@ -160,7 +160,7 @@ func (s situation) policy() policy {
 	if s.level == readCommitted && s.nested && s.ranges {
 		s.level = repeatableRead
 	}
-	switch locks := s.intent.Locks(); {
+	switch locks := s.purpose.Locks(); {
 	case !s.pessimistic && locks:
 		return policy{unchanged, LockAtCommit}
 	case !s.pessimistic:
@@ -168,7 +168,7 @@ func (s situation) policy() policy {
 
 	case locks && s.attempt == openingAttempt:
 		return policy{unchanged, LockRows}
-	case locks && s.attempt == laterAttempt, s.intent == SkipLocked:
+	case locks && s.attempt == laterAttempt, s.purpose == SkipLocked:
 		return policy{newest, LockRows}
 	case locks && s.unlockedReads:
 		return policy{known, LockRows}
@@ -177,9 +177,9 @@ func (s situation) policy() policy {
 	case locks:
 		return policy{lazilyNewest, LockRows}
 
-	case s.level == readCommitted, s.intent == Latest && s.level == repeatableRead:
+	case s.level == readCommitted, s.purpose == Latest && s.level == repeatableRead:
 		return policy{newest, LockNone}
-	case s.intent == Query && (!s.nested || s.ranges) && !s.fixed:
+	case s.purpose == Query && (!s.nested || s.ranges) && !s.fixed:
 		return policy{renewedSnapshot, LockNone}
 	default:
 		return policy{snapshot, LockNone}
@@ -233,7 +233,7 @@ func (s situation) consistentRead(sources Sources, queryLocks bool) consistentRe
 	switch {
 	case !s.ranges || !s.pessimistic || s.level == serializable:
 		return noConsistentRead
-	case s.intent == Change && queryLocks && s.noGapLocks:
+	case s.purpose == Change && queryLocks && s.noGapLocks:
 		return validatedSources
 	case sources != NoSources:
 		return noConsistentRead
@@ -276,7 +276,7 @@ const (
 //	action                   condition             relies
 //	-----------------------  --------------------  ------
 //	read of locked rows                            no
-//	any read                 the intent locks      no; its Search decides for each table
+//	any read                 the purpose locks     no; its Search decides for each table
 //	searched read            ranges stay locked    no
 //	any other                                      yes
 func (s situation) reliesOnLocks(a Action) bool {
@@ -284,7 +284,7 @@ func (s situation) reliesOnLocks(a Action) bool {
 	case lockedRowsRead:
 		return false
 	case anyRead:
-		return !s.intent.Locks()
+		return !s.purpose.Locks()
 	case searchedRead:
 		return s.rangeLock() != lockRanges
 	default:

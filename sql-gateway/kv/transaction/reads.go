@@ -7,25 +7,24 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // This file applies the table of policy.go at each step of a statement, except for the attempts of Statement.Run.
 
 // Access describes how one statement uses its transaction.
 type Access struct {
-	Intent Intent
+	Purpose Purpose
 	// opens is true if no transaction was open when the statement started, so that its snapshot is already current.
 	opens bool
 }
 
 // NewAccess returns the Access of a statement that starts now.
-func (s *State) NewAccess(intent Intent) Access {
+func (s *State) NewAccess(purpose Purpose) Access {
 	if s.hasStatementSnapshots() {
-		s.txn.fixed.Store(false)
+		s.txn.snap.release()
 		s.txn.overtaken.since = s.txn.Savepoint()
 	}
-	return Access{intent, s.txn == nil}
+	return Access{purpose, s.txn == nil}
 }
 
 // hasStatementSnapshots reports whether the running statement is outermost, and has a snapshot of its own for its nested queries.
@@ -33,9 +32,9 @@ func (s *State) hasStatementSnapshots() bool {
 	return !s.Inner() && s.txn != nil && s.txn.readCommitted && s.txn.ranges
 }
 
-// situation returns the facts that follow from the transaction and the intent.
-func (t *Transaction) situation(intent Intent) situation {
-	in := situation{pessimistic: t.Pessimistic, ranges: t.ranges, noGapLocks: t.noGapLocks, intent: intent, fixed: t.fixed.Load()}
+// situation returns the facts that follow from the transaction and the purpose.
+func (t *Transaction) situation(purpose Purpose) situation {
+	in := situation{pessimistic: t.Pessimistic, ranges: t.ranges, noGapLocks: t.noGapLocks, purpose: purpose, fixed: t.snap.isFixed()}
 	if t.readCommitted {
 		in.level = readCommitted
 	} else if t.Serializable() {
@@ -47,30 +46,22 @@ func (t *Transaction) situation(intent Intent) situation {
 // KeepsNoRanges reports whether the transaction only waits for the ranges that it searches, as under READ COMMITTED.
 func (t *Transaction) KeepsNoRanges() bool { return t.ranges && t.noGapLocks }
 
-// LockKind returns how the transaction protects the rows that are read with the given intent.
-func (t *Transaction) LockKind(intent Intent) LockKind { return t.situation(intent).policy().lock }
+// LockKind returns how the transaction protects the rows that are read with the given purpose.
+func (t *Transaction) LockKind(purpose Purpose) LockKind { return t.situation(purpose).policy().lock }
 
-// timestampFor chooses the read timestamp in the open transaction for an intent that does not lock.
-func (s *State) timestampFor(intent Intent) timestamp {
-	in := s.txn.situation(intent)
+// timestampFor chooses the read timestamp in the open transaction for a purpose that does not lock.
+func (s *State) timestampFor(purpose Purpose) timestamp {
+	in := s.txn.situation(purpose)
 	in.nested, in.fixed = s.Inner(), in.fixed || !s.MultiStatement()
 	return in.policy().timestamp
 }
 
 // readAt sets the read timestamp. Only State.BeginStatement can apply renewedSnapshot in full; here it means snapshot.
 func (t *Transaction) readAt(ctx context.Context, ts timestamp) error {
-	switch ts {
-	case unchanged:
-	case snapshot, renewedSnapshot:
-		t.EndStatement() // one that was only planned may have advanced the read timestamp
-	case known:
-		t.ReadKnown()
-	case lazilyNewest:
-		t.ReadNewestLazily()
-	case newest:
-		return t.ReadNewest(ctx)
+	if ts == snapshot || ts == renewedSnapshot {
+		t.noteRead() // a statement that was only planned may have advanced the read timestamp
 	}
-	return nil
+	return t.snap.readAt(ctx, ts)
 }
 
 // AwaitsFirstQuery reports whether a plain query that starts now would determine the snapshot of a multi-statement transaction.
@@ -79,15 +70,15 @@ func (s *State) AwaitsFirstQuery() bool {
 	if s.hasStatementSnapshots() {
 		return false
 	}
-	return (!s.Inner() || s.txn != nil && s.txn.DeclaresWrites()) && s.MultiStatement() && (s.txn == nil || !s.txn.fixed.Load())
+	return (!s.Inner() || s.txn != nil && s.txn.DeclaresWrites()) && s.MultiStatement() && (s.txn == nil || !s.txn.snap.isFixed())
 }
 
 // BeginStatement sets the read timestamp of the open transaction, if there is one, for a statement that is not known to lock rows.
-func (s *State) BeginStatement(ctx context.Context, intent Intent) error {
+func (s *State) BeginStatement(ctx context.Context, purpose Purpose) error {
 	if s.txn == nil {
 		return nil
 	}
-	ts := s.timestampFor(intent)
+	ts := s.timestampFor(purpose)
 	if err := s.txn.readAt(ctx, ts); err != nil || ts != renewedSnapshot {
 		return err
 	}
@@ -96,10 +87,10 @@ func (s *State) BeginStatement(ctx context.Context, intent Intent) error {
 
 // Settle turns an Unsettled statement into a plain query. The session calls it if the plan locks nothing.
 func (s *State) Settle(ctx context.Context, a *Access) error {
-	if a.Intent != Unsettled {
+	if a.Purpose != Unsettled {
 		return nil
 	}
-	if a.Intent = Query; s.txn == nil || s.timestampFor(Query) != renewedSnapshot {
+	if a.Purpose = Query; s.txn == nil || s.timestampFor(Query) != renewedSnapshot {
 		return nil
 	}
 	return s.renewSnapshot(ctx)
@@ -107,15 +98,15 @@ func (s *State) Settle(ctx context.Context, a *Access) error {
 
 // BeginSubquery sets the read timestamp for a subquery outside of any query or DML. wanted is Latest or Incidental. If latest is
 // true, the caller ends the subquery with Transaction.EndStatement.
-func (s *State) BeginSubquery(ctx context.Context, a *Access, wanted Intent) (latest bool, err error) {
+func (s *State) BeginSubquery(ctx context.Context, a *Access, wanted Purpose) (latest bool, err error) {
 	if s.Historical() || s.txn != nil && s.timestampFor(wanted) != newest {
 		wanted = Incidental
 	}
 	if wanted == Incidental && s.Inner() && s.txn != nil && s.txn.searching == nil {
 		wanted = Query
 	}
-	if a.Intent <= Latest {
-		a.Intent = wanted
+	if a.Purpose <= Latest {
+		a.Purpose = wanted
 	}
 	return wanted == Latest, s.BeginStatement(ctx, wanted)
 }
@@ -124,35 +115,35 @@ func (s *State) BeginSubquery(ctx context.Context, a *Access, wanted Intent) (la
 func (t *Transaction) EndStatement() {
 	if t != nil {
 		t.noteRead()
-		t.ReadSnapshot()
+		t.snap.read()
 	}
 }
 
 // OpenForRead is Open for a statement that is about to read at the transaction's read timestamp, which is then no longer deferred.
-func (s *State) OpenForRead(ctx context.Context, single Mode, intent Intent) (*Transaction, error) {
+func (s *State) OpenForRead(ctx context.Context, single Mode, purpose Purpose) (*Transaction, error) {
 	if s.txn != nil {
-		if err := s.txn.EnsureSnapshot(ctx); err != nil {
+		if err := s.txn.snap.ensure(ctx); err != nil {
 			return nil, err
 		}
 	}
-	return s.OpenForGets(ctx, single, intent)
+	return s.OpenForGets(ctx, single, purpose)
 }
 
 // OpenForGets is OpenForRead for reads by Get and BatchGet, which need no snapshot for locked keys.
-func (s *State) OpenForGets(ctx context.Context, single Mode, intent Intent) (*Transaction, error) {
+func (s *State) OpenForGets(ctx context.Context, single Mode, purpose Purpose) (*Transaction, error) {
 	txn, err := s.Open(ctx, single)
 	if err == nil {
-		txn.RecordRead(intent)
+		txn.RecordRead(purpose)
 	}
 	return txn, err
 }
 
-// RecordRead fixes the snapshot if the client comes to depend on it by a read with the given intent. That is so for all reads of an
-// optimistic transaction. In a pessimistic one, the intents above Query read the latest rows, or may yet do so.
-func (t *Transaction) RecordRead(intent Intent) {
-	t.recordAction(anyRead, intent)
-	if !t.Pessimistic || intent <= Query {
-		t.fixed.Store(true)
+// RecordRead fixes the snapshot if a read with the given purpose makes the client depend on it. That is so for all reads of an
+// optimistic transaction. In a pessimistic one, the purposes above Query read the latest rows, or may yet do so.
+func (t *Transaction) RecordRead(purpose Purpose) {
+	t.recordAction(anyRead, purpose)
+	if !t.Pessimistic || purpose <= Query {
+		t.snap.fix()
 	}
 }
 
@@ -163,37 +154,24 @@ func (s *State) RecordAction(a Action) {
 	}
 }
 
-func (t *Transaction) recordAction(a Action, intent Intent) {
-	if t.situation(intent).reliesOnLocks(a) {
+func (t *Transaction) recordAction(a Action, purpose Purpose) {
+	if t.situation(purpose).reliesOnLocks(a) {
 		t.RelyOnLocks()
 	}
-}
-
-// SnapshotOf returns what txn reads, without its own writes. Unlike txn.Snapshot, it is never a deferred snapshot.
-func SnapshotOf(ctx context.Context, txn *kvclient.Txn) (*kvclient.Snapshot, error) {
-	if err := txn.EnsureSnapshot(ctx); err != nil {
-		return nil, err
-	}
-	return txn.Snapshot(), nil
 }
 
 // Speculate lets an optimistic change read its only record without a new timestamp; see kvclient.Txn.ReadSpeculatively. It does
 // nothing if q reads anything else. The statement must be one that can be run again.
 func (t *Transaction) Speculate(ctx context.Context, q Plan) error {
 	if records := q.Records(); len(records) == 1 {
-		return t.ReadSpeculatively(ctx, records[0])
+		return t.snap.speculate(ctx, records[0])
 	}
 	return nil
 }
 
 // renewSnapshot moves the open transaction's snapshot to the present. The running statement must not have read rows yet.
 func (s *State) renewSnapshot(ctx context.Context) error {
-	known := s.gateway.Catalog.Current()
-	if err := s.txn.RenewSnapshot(ctx); err != nil {
-		return s.LockError(ctx, err)
-	}
-	s.txn.known = known
-	return s.LockError(ctx, s.txn.validateProvisionalReads(ctx))
+	return s.LockError(ctx, s.txn.snap.renew(ctx, s.gateway.Catalog.Current()))
 }
 
 // Knows reports whether def is known to have existed under its name when the snapshot was taken. If not, the schema at the
@@ -202,7 +180,7 @@ func (t *Transaction) Knows(def *schema.Table) bool {
 	if t.Snapshot != nil || def.View != nil || schema.IsTemporary(def.ID) {
 		return true
 	}
-	old := t.known.EntryByID(def.ID)
+	old := t.snap.schema().EntryByID(def.ID)
 	return old != nil && old.Name == def.Name && old.DB == def.DB
 }
 
@@ -222,14 +200,14 @@ const (
 // not known to do. locks reports whether the statement seems to change or lock rows, and underway whether it may have read some.
 func (s *State) ReachDefinition(ctx context.Context, def *schema.Table, locks, underway bool) (Reach, error) {
 	switch t := s.txn; {
-	case !underway && !t.fixed.Load() && !s.Inner():
+	case !underway && !t.snap.isFixed() && !s.Inner():
 		return Reached, s.renewSnapshot(ctx)
 	case !t.Pessimistic || !t.readCommitted && !locks:
 		return NotReached, nil
 	case !underway && t.readCommitted:
-		return Reached, s.LockError(ctx, t.ReadNewest(ctx))
+		return Reached, s.LockError(ctx, t.readAt(ctx, newest))
 	case !underway:
-		return LeftSnapshot, s.LockError(ctx, t.ReadNewest(ctx))
+		return LeftSnapshot, s.LockError(ctx, t.readAt(ctx, newest))
 	case t.ReadTS() >= def.SchemaTS:
 		return Reached, nil
 	default: // a later timestamp would hide conflicts on the rows that have been read
@@ -243,7 +221,7 @@ func (t *Transaction) CheckDefinition(ctx context.Context, def *schema.Table) er
 		return nil
 	}
 	// A deferred snapshot may be older than DDL that ended before the transaction began.
-	if err := t.EnsureSnapshot(ctx); err != nil {
+	if err := t.snap.ensure(ctx); err != nil {
 		return err
 	}
 	if t.ReadTS() < def.SchemaTS {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -25,8 +26,8 @@ type Search struct {
 	locker kvclient.RangeLocker
 	// since is the read timestamp of the first collected read. Later reads of the attempt may have a newer one.
 	since uint64
-	// tables has an element for each table that has been read or has a locking clause. constraints has the reads of unique and foreign
-	// key checks, and conflicts the rows that such a check has found and that the statement is about to change.
+	// tables has an element for each table and role in which it has been read. constraints has the reads of unique and foreign key
+	// checks, and conflicts the rows that such a check has found and that the statement is about to change.
 	tables                 []*TableSearch
 	constraints, conflicts TableSearch
 	requested              bool  // ranges have been sent to the stores
@@ -37,10 +38,11 @@ type Search struct {
 	firstRoom TableSearch
 }
 
-// TableSearch is the part of a Search that belongs to one table.
+// TableSearch is the part of a Search that belongs to the references to one table that have the same role.
 type TableSearch struct {
 	s    *Search
 	id   int64
+	role logical.Role
 	lock record.Lock
 	// ignored is set if the table's reads need no protection. lasting is set if it must last although the transaction keeps no ranges.
 	ignored, lasting bool
@@ -80,13 +82,13 @@ func (s *Search) clear() {
 	s.conflicts.rows.Clear()
 }
 
-// Table returns the search of a table, or nil if its reads need no protection.
-func (s *Search) Table(def *schema.Table) *TableSearch {
+// Reference returns the search of a table in a role, or nil if its reads need no protection.
+func (s *Search) Reference(def *schema.Table, role logical.Role) *TableSearch {
 	if s == nil || def == nil {
 		return nil
 	}
-	t := s.table(def.ID)
-	s.st.Txn.recordAction(t.action(), s.st.Intent)
+	t := s.table(def.ID, role)
+	s.st.Txn.recordAction(t.action(), s.st.Purpose)
 	if t.ignored {
 		return nil
 	}
@@ -103,10 +105,10 @@ func (t *TableSearch) action() Action {
 	return searchedRead
 }
 
-// table returns the element of a table. Unless the statement has said otherwise, a new one is for a target or a source.
-func (s *Search) table(id int64) *TableSearch {
+// table returns the element of a table in a role.
+func (s *Search) table(id int64, role logical.Role) *TableSearch {
 	for _, t := range s.tables {
-		if t.id == id {
+		if t.id == id && t.role == role {
 			return t
 		}
 	}
@@ -114,13 +116,15 @@ func (s *Search) table(id int64) *TableSearch {
 	if len(s.tables) > 0 {
 		t = new(TableSearch)
 	}
-	st, target := s.st, s.st.IsTarget(id)
-	*t = TableSearch{s: s, id: id, lock: record.Lock{Wait: st.Lock.Wait, Shared: !target}}
+	st := s.st
+	*t = TableSearch{s: s, id: id, role: role, lock: st.lockOf(role)}
 	t.rows = record.KeysIn(t.rowRoom[:])
 	switch {
 	case schema.IsTemporary(id):
 		t.ignored = true
-	case target:
+	case role.Clause != nil: // SKIP LOCKED locks only rows, so that the consumers of a queue do not wait for each other
+		t.ignored = logical.Skips(role.Clause)
+	case role.Target:
 		t.passesLocked = s.how == awaitRanges && st.SemiConsistent
 	case st.Txn.noGapLocks && st.Sources == UpdateSources && s.how == checkRanges: // its commit takes the place of validatedSources
 	case st.Txn.noGapLocks:
@@ -132,23 +136,9 @@ func (s *Search) table(id int64) *TableSearch {
 	return t
 }
 
-// LockClause records that a locking clause applies to a table that is about to be read. With SKIP LOCKED only its rows are locked,
-// so that the consumers of a queue do not wait for each other.
-func (s *Search) LockClause(def *schema.Table, lock record.Lock, skips bool) {
-	if s == nil || schema.IsTemporary(def.ID) {
-		return
-	}
-	t := s.table(def.ID)
-	if t.known {
-		return
-	}
-	lock.Shared = lock.Shared && t.lock.Shared
-	t.lock, t.ignored, t.lasting, t.passesLocked = lock, skips, false, false
-}
-
 // ignorePlan records that the plan reads nothing but records of a table that are locked or collected already.
-func (s *Search) ignorePlan(id int64) {
-	t := s.table(id)
+func (s *Search) ignorePlan(id int64, role logical.Role) {
+	t := s.table(id, role)
 	t.ignored, t.known = true, true
 }
 
@@ -191,8 +181,8 @@ func (t *TableSearch) PassesLocked() bool { return t.passesLocked }
 // COMMITTED.
 func (t *TableSearch) KeepsRows() bool { return t.lasting && t.s.how == awaitRanges }
 
-// IsContended reports whether even a short read should use LockFirst.
-func (t *TableSearch) IsContended() bool { return t.s.st.Contended }
+// IsContended reports whether even a short read should use LockFirst. Shared locks would not make the contenders queue.
+func (t *TableSearch) IsContended() bool { return t.s.st.Contended && !t.lock.Shared }
 
 // LockFirst locks ranges before they are read, so that a long statement does not learn of a conflict when its work is done.
 func (t *TableSearch) LockFirst(ctx context.Context, ranges []kvclient.KeyRange) error {
@@ -217,10 +207,18 @@ func (s *Search) lockOrRerun(ctx context.Context, locks []kvclient.RangeLock) er
 	return err
 }
 
+// HasSharedRanges reports whether LockSources would share a range.
+func (t *TableSearch) HasSharedRanges() bool { return t.s.sharesRanges() }
+
+func (s *Search) sharesRanges() bool {
+	return slices.ContainsFunc(s.tables, func(t *TableSearch) bool { return t.lock.Shared && t.hasRanges() })
+}
+
 // LockSources locks what the statement has read from its tables so far. It precedes the allocation of AUTO_INCREMENT values, whose
-// order shows others when it took place. A check at commit would miss a rival that has held a source in between.
-func (t *TableSearch) LockSources(ctx context.Context) error {
-	s, batch := t.s, lockBatch{eager: true}
+// order shows others when it took place. A check at commit would miss a rival that has held a source in between. writes
+// are keys next to which the statement is about to insert; see lockBatch.withWrites.
+func (t *TableSearch) LockSources(ctx context.Context, writes [][]byte) error {
+	s, batch := t.s, lockBatch{eager: true, writes: writes}
 	for _, source := range s.tables {
 		if err := source.addTo(ctx, &batch, -1, false); err != nil {
 			return err
@@ -253,6 +251,16 @@ func (s *Search) protect(ctx context.Context, rowsMax int, failed bool) error {
 		return s.failure
 	}
 	var batch lockBatch
+	st := s.st
+	if !failed && s.how == lockRanges && s.sharesRanges() && st.Txn.Savepoint()-st.UndoTo <= rowsWithRanges {
+		err := st.Txn.EachWrittenSince(st.UndoTo, func(keys [][]byte) error {
+			batch.writes = append(batch.writes, keys...)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
 	for _, tables := range [][]*TableSearch{s.tables, {&s.conflicts, &s.constraints}} {
 		for _, t := range tables {
 			if err := t.addTo(ctx, &batch, rowsMax, failed); err != nil {
@@ -269,6 +277,22 @@ type lockBatch struct {
 	awaited []kvclient.RangeLock // the ranges of scans that keep only their rows
 	of      *TableSearch         // one of their tables
 	eager   bool                 // an optimistic attempt locks them too
+	writes  [][]byte             // keys that the statement writes, if they are few
+}
+
+// withWrites adds exclusive locks on the written keys that lie in the shared ones of locks. A store grants both at once, so
+// statements that write into the range that they read queue. Otherwise each could get the range, and they would deadlock.
+func (b *lockBatch) withWrites(locks []kvclient.RangeLock) []kvclient.RangeLock {
+	ranges := locks
+	for _, key := range b.writes {
+		shares := func(l kvclient.RangeLock) bool {
+			return !l.Exclusive && bytes.Compare(l.Start, key) <= 0 && bytes.Compare(key, l.End) < 0
+		}
+		if slices.ContainsFunc(ranges, shares) {
+			locks = append(locks, kvclient.RangeLock{KeyRange: kvclient.PointRange(key), Exclusive: true})
+		}
+	}
+	return locks
 }
 
 // addTo moves what has been collected to a batch, which it sends first if it cannot be shared.
@@ -325,7 +349,7 @@ func (s *Search) send(ctx context.Context, b *lockBatch) error {
 		return nil
 	}
 	if s.how == checkRanges && b.eager && st.Rerunnable {
-		return s.lockOrRerun(ctx, locks)
+		return s.lockOrRerun(ctx, b.withWrites(locks))
 	}
 	if s.how == checkRanges {
 		st.Txn.ProtectRanges(locks, s.since)
@@ -342,7 +366,7 @@ func (s *Search) send(ctx context.Context, b *lockBatch) error {
 			return err
 		}
 	}
-	return s.locker.Lock(ctx, locks, s.since, b.of.lock.Wait)
+	return s.locker.Lock(ctx, b.withWrites(locks), s.since, b.of.lock.Wait)
 }
 
 // Scan is an iterator over ascending ranges that collects only the part of them that it has passed.

@@ -202,10 +202,10 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string, mayDefer
 	}
 	kv.SetResourceControl(s.Control)
 	s.fence(kv)
+	perStatement := s.MultiStatement() && mode == Pessimistic && readsCommitted(isolation)
 	s.txn = &Transaction{
-		Txn: kv, Pessimistic: mode == Pessimistic, since: time.Now(), known: known, ranges: ranges,
-		readCommitted: s.MultiStatement() && mode == Pessimistic && readsCommitted(isolation),
-		noGapLocks:    readsCommitted(isolation),
+		Txn: kv, Pessimistic: mode == Pessimistic, since: time.Now(), snap: newSnapshot(kv, known, perStatement), ranges: ranges,
+		readCommitted: perStatement, noGapLocks: readsCommitted(isolation),
 	}
 	return s.txn, nil
 }
@@ -289,7 +289,7 @@ func writesPermanentKeys(txn *kvclient.Txn) bool {
 
 // Commit commits the transaction. It releases the metadata locks even if the commit fails.
 func (s *State) Commit(ctx context.Context) error {
-	if s.txn != nil && s.txn.Len() > 0 && s.MultiStatement() && s.gateway.ReadOnly() && writesPermanentKeys(s.txn.Txn) {
+	if s.txn != nil && s.txn.Len() > 0 && s.gateway.ReadOnly() && writesPermanentKeys(s.txn.Txn) {
 		s.Rollback()
 		return ErrReadOnly
 	}
@@ -329,7 +329,7 @@ func (s *State) applyLogBin(ctx context.Context, txn *kvclient.Txn) error {
 	if exists, err := changes.Exists(ctx, s.gateway.Client); err != nil || !exists {
 		return err
 	}
-	if err := txn.EnsureSnapshot(ctx); err != nil { // the start timestamp could change
+	if _, err := SnapshotOf(ctx, txn); err != nil { // a deferred start timestamp could change
 		return err
 	}
 	return changes.Omit(txn)
@@ -435,7 +435,7 @@ func (s *State) ReleaseTables() bool {
 // followSchema makes the open transaction commit after the schema changes that have happened since it started, because it may use
 // their definitions. An autocommit statement could otherwise commit just above its start timestamp.
 func (s *State) followSchema() {
-	if s.txn != nil && s.txn.known != s.gateway.Catalog.Current() {
+	if s.txn != nil && s.txn.snap.schema() != s.gateway.Catalog.Current() {
 		s.txn.CommitAfterNow()
 	}
 }

@@ -8,12 +8,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -24,6 +26,8 @@ type Plan interface {
 	// the unique index entries that point to those records. Both return nil for other queries.
 	Records() [][]byte
 	Entries() (of *schema.Table, keys [][]byte)
+	// Role returns the role of their table. It requires Records or Entries.
+	Role() logical.Role
 	// SetRecords sets the keys that Records returns.
 	SetRecords(keys [][]byte)
 }
@@ -31,7 +35,7 @@ type Plan interface {
 // Statement is a statement that locks rows in its transaction.
 type Statement struct {
 	Txn *Transaction
-	// Access has an intent that locks.
+	// Access has a purpose that locks.
 	Access
 	Lock  record.Lock
 	Query Plan // may be nil
@@ -46,7 +50,7 @@ type Statement struct {
 	Sources    Sources
 	// SemiConsistent is set for an UPDATE that InnoDB lets pass locked rows under READ COMMITTED; see TableSearch.PassesLocked.
 	SemiConsistent bool
-	// Provisional is set by the attempt of a locking read if InnoDB might not have taken the snapshot; see provisional.go.
+	// Provisional is set by the attempt of a locking read if InnoDB might not have taken the snapshot; see snapshotProvisional.
 	Provisional bool
 	// Contended is set if others probably hold or change the statement's ranges. Run sets Restarted if it repeats an attempt.
 	Contended, Restarted bool
@@ -62,8 +66,8 @@ type Statement struct {
 type Session interface {
 	// TableByID returns the table with the given ID, or nil.
 	TableByID(id int64) *schema.Table
-	// IsTarget reports whether the statement changes the table with the given ID.
-	IsTarget(id int64) bool
+	// LockOf returns the lock of a locking clause.
+	LockOf(clause *ast.SelectLockInfo) record.Lock
 	// InsertsOnly reports whether the statement is an INSERT whose only reads are checks for duplicate keys.
 	InsertsOnly() bool
 	// InsertsValues reports whether the statement is any INSERT or REPLACE without a query or subquery.
@@ -85,13 +89,13 @@ const maxAttempts = 256
 // a pessimistic transaction, try reads the latest committed rows. If one of them changes before it is locked, Run undoes the
 // attempt and retries; see also contention.go.
 func (s *Statement) Run(ctx context.Context, try func() (record.Keys, error)) error {
-	if how := s.Txn.situation(s.Intent).rangeLock(); how != noRanges {
+	if how := s.Txn.situation(s.Purpose).rangeLock(); how != noRanges {
 		s.Search = &s.searchRoom
 		s.Search.st, s.Search.how, s.Search.locker = s, how, s.Txn.RangeLocker()
 		s.enclosing, s.Txn.searching = s.Txn.searching, s
 		defer s.endSearch()
 	}
-	fixed, early := s.Txn.fixed.Load(), false
+	before, early := s.Txn.snap.current(), false
 	for attempt := 1; ; attempt++ {
 		if err := s.exposeWrites(ctx); err != nil {
 			return err
@@ -122,7 +126,7 @@ func (s *Statement) Run(ctx context.Context, try func() (record.Keys, error)) er
 			return err
 		}
 		if s.Search != nil {
-			s.Txn.fixed.Store(fixed) // a nested query of the attempt may have taken the snapshot too early
+			s.Txn.snap.revert(before) // a nested query of the attempt may have taken the snapshot too early
 		}
 		if err := s.lockContended(ctx, attempt, err); err != nil {
 			return err
@@ -148,7 +152,7 @@ func (s *Statement) ForgetReads(savepoint int) {
 
 // policy returns the read timestamp and the lock of an attempt. The first attempt has the number 1.
 func (s *Statement) policy(attempt int) policy {
-	in := s.Txn.situation(s.Intent)
+	in := s.Txn.situation(s.Purpose)
 	in.nested = s.Inner
 	if attempt > 1 {
 		in.attempt = laterAttempt
@@ -270,7 +274,7 @@ func (s *Statement) lockRecords(ctx context.Context, lock LockKind) (err error) 
 	records, now := s.Query.Records(), s.Txn.ReadTS()
 	if len(records) > 0 && lock != LockAtCommit {
 		s.SetWaiting(true)
-		err = s.Lock.AcquireAndRead(ctx, s.Txn.Txn, records)
+		err = s.lockOf(s.Query.Role()).AcquireAndRead(ctx, s.Txn.Txn, records)
 		s.SetWaiting(false)
 	}
 	if entries != nil && s.Txn.ReadTS() != now {
@@ -291,15 +295,19 @@ func (s *Statement) collectRecords(of *schema.Table, records [][]byte, lock Lock
 		return
 	}
 	for i := 0; lock == LockAtCommit && i < len(records); i++ {
-		s.searchOfQuery(of).AddRow(records[i])
+		s.Search.Reference(of, s.Query.Role()).AddRow(records[i])
 	}
-	s.Search.ignorePlan(of.ID)
+	s.Search.ignorePlan(of.ID, s.Query.Role())
 }
 
-// searchOfQuery returns the search of the only table of the query, whose rows have the statement's lock.
-func (s *Statement) searchOfQuery(of *schema.Table) *TableSearch {
-	s.Search.LockClause(of, s.Lock, false)
-	return s.Search.Table(of)
+// lockOf returns the lock for the rows of a table in a role. Only those that are changed or named in FOR UPDATE are exclusive.
+func (s *Statement) lockOf(role logical.Role) record.Lock {
+	lock := record.Lock{Wait: s.Lock.Wait, Shared: true}
+	if role.Clause != nil {
+		lock = s.LockOf(role.Clause)
+	}
+	lock.Shared = lock.Shared && !role.Target
+	return lock
 }
 
 // tableOf returns the table of a record key, or nil.
@@ -322,7 +330,7 @@ func (s *Statement) recordsOfEntries(ctx context.Context, t *schema.Table, entri
 		}
 		// No record stands for an absent entry.
 		for ; len(entries) > 0 && (!ok || !bytes.Equal(entries[0], entry)); entries = entries[1:] {
-			s.searchOfQuery(t).AddRow(entries[0])
+			s.Search.Reference(t, s.Query.Role()).AddRow(entries[0])
 		}
 		if !ok {
 			break

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"sync/atomic"
+	"fmt"
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/sql-gateway/cluster/liveness"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -41,12 +40,10 @@ type Transaction struct {
 	Arena dml.Arena
 	// readCommitted is true if each statement reads the data committed when it starts. It is set only for pessimistic transactions.
 	readCommitted bool
-	ranges        bool             // it uses range locks
-	noGapLocks    bool             // its isolation level is READ COMMITTED, even if it is an autocommit statement
-	fixed         atomic.Bool      // the client depends on the snapshot; see RecordRead
-	known         *schema.Snapshot // a schema that is not newer than the snapshot; see Knows
+	ranges        bool // it uses range locks
+	noGapLocks    bool // its isolation level is READ COMMITTED, even if it is an autocommit statement
+	snap          txnSnapshot
 	overtaken     overtakenRows
-	provisional   provisionalReads
 	since         time.Time
 	// declaredTo is a savepoint before which all writes are locked or declared; see exposeWrites.
 	declaredTo int
@@ -95,7 +92,7 @@ func (t *Transaction) lostLock(err error) error {
 	if t == nil || !t.DeclaresWrites() || !errors.Is(err, kvclient.ErrRolledBack) && !errors.Is(err, kvclient.ErrCommitLost) {
 		return err
 	}
-	return &kvclient.SerializationError{}
+	return fmt.Errorf("%w: %w", kvclient.ErrLockLost, &kvclient.SerializationError{})
 }
 
 // commitError returns the error of a failed COMMIT. With range locks, a pessimistic transaction reports all conflicts as error

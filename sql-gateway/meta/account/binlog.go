@@ -13,7 +13,7 @@ import (
 var unknownToMySQL = []string{"DASHBOARD_CLIENT", "PLACEMENT_ADMIN", "RESTORE_ADMIN", "SET_USER_ID"}
 
 // Logged returns the binary log form of a statement that the draft has executed. As in MySQL, passwords are replaced by their
-// hashes. Options and privileges that MySQL does not support are removed. It returns nil if nothing remains to log.
+// hashes. Options that MySQL does not support are removed, and such privileges are put in a comment.
 func (d *Draft) Logged(stmt ast.StmtNode) ast.StmtNode {
 	switch n := stmt.(type) {
 	case *ast.CreateUserStmt:
@@ -39,22 +39,14 @@ func (d *Draft) Logged(stmt ast.StmtNode) ast.StmtNode {
 		return &ast.AlterUserStmt{Specs: d.hashed([]*ast.UserSpec{spec}, false)}
 	case *ast.GrantStmt:
 		c := *n
-		switch c.Privs = knownToMySQL(n.Privs); len(c.Privs) {
-		case 0:
-			return nil
-		case len(n.Privs):
-			return n
+		if c.Privs = commentedForMySQL(n.Privs); c.Privs != nil {
+			return &c
 		}
-		return &c
 	case *ast.RevokeStmt:
 		c := *n
-		switch c.Privs = knownToMySQL(n.Privs); len(c.Privs) {
-		case 0:
-			return nil
-		case len(n.Privs):
-			return n // REVOKE ALL PRIVILEGES, GRANT OPTION has its own syntax, so keep the original
+		if c.Privs = commentedForMySQL(n.Privs); c.Privs != nil {
+			return &c
 		}
-		return &c
 	}
 	return stmt
 }
@@ -85,9 +77,21 @@ func (d *Draft) hashed(specs []*ast.UserSpec, all bool) []*ast.UserSpec {
 	return out
 }
 
-func knownToMySQL(privs []*ast.PrivElem) []*ast.PrivElem {
-	return slices.DeleteFunc(slices.Clone(privs), func(p *ast.PrivElem) bool {
-		return p.Priv == mysql.ExtendedPriv &&
-			slices.ContainsFunc(unknownToMySQL, func(name string) bool { return strings.EqualFold(name, p.Name) })
-	})
+// commentedForMySQL returns a list of privileges in which those that MySQL lacks are in a comment that only Scree executes. It
+// returns nil if there are none.
+func commentedForMySQL(privs []*ast.PrivElem) []*ast.PrivElem {
+	var known []*ast.PrivElem
+	var comment string
+	for _, p := range privs {
+		if name := strings.ToUpper(p.Name); p.Priv == mysql.ExtendedPriv && slices.Contains(unknownToMySQL, name) {
+			comment += name + ", "
+		} else {
+			known = append(known, p)
+		}
+	}
+	if comment == "" {
+		return nil
+	}
+	// USAGE, which changes nothing, keeps the list valid without the comment.
+	return append(known, &ast.PrivElem{Priv: mysql.ExtendedPriv, Name: "/*T! " + comment + "*/ USAGE"})
 }

@@ -65,9 +65,9 @@ func (g *Grants) normalizeRoutines() {
 	})
 }
 
-// OwnRoutine grants the statement's user all privileges on a routine that the user has created.
-func (d *Draft) OwnRoutine(kind, db, name string) error {
-	if a := d.edit(d.User); a != nil {
+// OwnRoutine grants an account all privileges on a routine that it has created.
+func (d *Draft) OwnRoutine(creator Name, kind, db, name string) error {
+	if a := d.edit(creator); a != nil {
 		d.addRoutineGrant(a, &Grant{Routine: kind, DB: db, Table: name, Privileges: OnRoutine})
 		a.normalize()
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // ShowGrants returns the rows of SHOW GRANTS: GRANT statements for the account's privileges and for those of the roles in using.
@@ -207,7 +208,7 @@ func (a *Account) ShowCreate(secrets bool) string {
 		b.WriteString(" ATTRIBUTE " + quoteText(a.Attribute))
 	}
 	if a.ResourceGroup != "" {
-		b.WriteString(" RESOURCE GROUP " + sqlquote.Identifier(a.ResourceGroup))
+		b.WriteString(" " + syntax.Hide("RESOURCE GROUP "+sqlquote.Identifier(a.ResourceGroup), 0))
 	}
 	return b.String()
 }

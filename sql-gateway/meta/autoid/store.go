@@ -36,6 +36,11 @@ func readCounter(ctx context.Context, txn Txn, key []byte) (uint64, error) {
 	return autoinc.DecodeCounter(key, val)
 }
 
+// StoredAutoInc returns a value above all that a table has been given, as txn sees its counter, or 0 if there is none.
+func StoredAutoInc(ctx context.Context, txn Txn, table int64) (uint64, error) {
+	return readCounter(ctx, txn, autoinc.Key(table))
+}
+
 // storedAutoIncs adds the stored counters of some tables to counters.
 func (a *Allocator) storedAutoIncs(ctx context.Context, ids []int64, counters map[int64]uint64) error {
 	if len(ids) == 0 {

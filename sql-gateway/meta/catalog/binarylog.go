@@ -117,8 +117,11 @@ func (r *replay) truncate(t *schema.Table) *changes.Statement {
 }
 
 // reload empties a table, whose rows follow the last statement. name is its name by then.
-func (r *replay) reload(t *schema.Table, name schema.TableName) {
-	r.truncate(t).NoForeignKeyWork = true
+func (r *replay) reload(t *schema.Table, name schema.TableName, hasRows bool) {
+	s := r.truncate(t)
+	if s.NoForeignKeyWork = true; hasRows {
+		s.Text += changes.ReloadMark
+	}
 	r.Filled = append(r.Filled, name)
 }
 
@@ -152,16 +155,22 @@ func (c *Catalog) withAlteration(
 		return changes.WithChange(ctx, nil), nil
 	}
 	s := c.Current()
-	change, err := a.ForReplica(s, old, time.UnixMicro(now), rebasesAutoInc(old, a.Table, stmt.Specs))
+	next, err := c.PeekAutoInc(ctx, old)
 	if err != nil {
 		return nil, err
 	}
-	if len(change.Computed) > 0 {
-		if some, err := hasRows(ctx, c.store, old); err != nil {
+	change, err := a.ForReplica(s, old, time.UnixMicro(now), rebasesAutoInc(old, a.Table, stmt.Specs), next)
+	if err != nil {
+		return nil, err
+	}
+	filled := false
+	if len(change.Computed) > 0 || change.Reloads {
+		if filled, err = hasRows(ctx, c.store, old); err != nil {
 			return nil, err
-		} else if some {
-			a.Warnings = append(a.Warnings, schema.ComputedWarning(old, change.Computed))
 		}
+	}
+	if len(change.Computed) > 0 && filled {
+		a.Warnings = append(a.Warnings, schema.ComputedWarning(old, change.Computed))
 	}
 	name := old.TableName()
 	if a.Renames(old) {
@@ -172,7 +181,7 @@ func (c *Catalog) withAlteration(
 		name = schema.TableName{DB: to.Name, Name: a.Rename.Name.O}
 	}
 	if change.Reloads {
-		r.reload(old, name)
+		r.reload(old, name, filled)
 	}
 	for _, st := range change.Statements {
 		r.add(st.DB, st.Text).NoForeignKeyWork = true // the source has checked new keys, and accepts the orphan rows of old ones
@@ -187,8 +196,8 @@ func (c *Catalog) withAlteration(
 // exchangePartition exchanges the rows of other and of partition at of t.
 func (r *replay) exchangePartition(t, other *schema.Table, at int) {
 	if t.HasOwnPlacement() {
-		r.reload(t, t.TableName())
-		r.reload(other, other.TableName())
+		r.reload(t, t.TableName(), true)
+		r.reload(other, other.TableName(), true)
 		return
 	}
 	r.add(t.DB, fmt.Sprintf("ALTER TABLE %s EXCHANGE PARTITION %s WITH TABLE %s /*!50705 WITHOUT VALIDATION */",
@@ -201,13 +210,12 @@ func (r *replay) createView(s *schema.Snapshot, v *schema.Table, replaced []*sch
 		r.dropTables(replaced, false)
 	}
 	def := *v.View
-	def.Select = s.ReplicaSelect(def.Select)
+	if !needsStandIn(s, v) {
+		def.Select = s.ReplicaSelect(def.Select)
+	}
 	v = v.Clone()
 	v.View = &def
-	for i, c := range v.Columns {
-		c.Name = schema.ReplicaViewColumn(c.Name, i+1)
-	}
-	text := strings.Replace(CreateViewText(v, v.DB, nil), "CREATE ", "CREATE "+optional("OR REPLACE", orReplace), 1)
+	text := strings.Replace(PortableViewText(s, v, v.DB, nil), "CREATE ", "CREATE "+optional("OR REPLACE", orReplace), 1)
 	r.add(v.DB, text).Collation = def.Collate
 }
 
@@ -217,7 +225,7 @@ func (r *replay) createTrigger(t *schema.Table, tr *schema.Trigger, order schema
 		where := map[bool]string{true: "PRECEDES ", false: "FOLLOWS "}[order.Precedes]
 		placed.Body = where + sqlquote.Identifier(t.Triggers[t.TriggerIndex(order.Other)].Name) + " " + tr.Body
 	}
-	r.addProgram(t.DB, schema.CreateTriggerText(t, &placed), &tr.Origin)
+	r.addProgram(t.DB, schema.PortableTrigger(schema.CreateTriggerText(t, &placed), t, tr), &tr.Origin)
 }
 
 func (r *replay) createRoutine(p *schema.Routine) {
@@ -226,15 +234,26 @@ func (r *replay) createRoutine(p *schema.Routine) {
 		r.addProgram(p.DB, text, &p.Origin).TimeZone = zone
 		return
 	}
-	r.addProgram(p.DB, schema.CreateRoutineText(p, compat.None), &p.Origin)
+	r.addProgram(p.DB, replicaRoutine(p), &p.Origin)
+}
+
+func replicaRoutine(p *schema.Routine) string {
+	return schema.PortableRoutine(p, func(r *schema.Routine) string { return schema.CreateRoutineText(r, compat.None) })
 }
 
 // replicaEvent returns the statement that creates an event on a replica, and its time zone. That is the offset of the event's zone
-// at its start, because a replica need not know named zones.
+// at its start, because a replica need not know named zones. A comment has the name for replicas that are Scree.
 func replicaEvent(p *schema.Routine) (text, zone string) {
 	start := time.UnixMicro(cmp.Or(p.Schedule.At, p.Schedule.Starts)).In(sysvar.ZoneOrUTC(p.Schedule.TimeZone))
 	_, offset := start.Zone()
-	return schema.CreateEventText(p, time.FixedZone("", offset), compat.None), start.Format("-07:00")
+	create := func(r *schema.Routine) string {
+		return schema.CreateEventText(r, time.FixedZone("", offset), compat.None)
+	}
+	text, zone = schema.PortableRoutine(p, create), start.Format("-07:00")
+	if zone != p.Schedule.TimeZone {
+		text = schema.WithEventZone(text, p.Schedule.TimeZone)
+	}
+	return text, zone
 }
 
 // dropRoutine has IF EXISTS, because a replica does not create an event whose time has passed.

@@ -303,9 +303,17 @@ func (e *edit) logTable(t *schema.Table) error {
 	if err != nil {
 		return err
 	}
+	next, err := autoid.StoredAutoInc(e.ctx, e.txn, t.ID) // above the values of deleted rows too
+	if err != nil {
+		return err
+	}
+	counted := *t
+	if t.AutoColumn() != nil {
+		counted.AutoIncStart = max(t.AutoIncStart, next)
+	}
 	r := e.replay()
 	r.session.NoForeignKeyWork, r.Filled = true, []schema.TableName{t.TableName()}
-	return r.createTable(e.next, t, false)
+	return r.createTable(e.next, &counted, false)
 }
 
 func (e *edit) newID() (int64, error) {

@@ -257,7 +257,7 @@ func (lm *leaseManager) keepLease(ctx context.Context) {
 		m.poll = nextPoll(m.poll, membersTick)
 	}
 	if lm.loading != nil {
-		<-lm.loading // it ends with ctx
+		<-lm.loading //nolint:errcheck // it ends with ctx, and its schema is no longer needed
 	}
 	m.end() // before a change elsewhere goes on that has waited for this gateway
 	m.releaseTables(func(exclusion) bool { return true })

@@ -255,12 +255,13 @@ func (c *Catalog) RestoreRoutine(ctx context.Context, from *Backup, old *schema.
 		if err := e.putModule(&r, module); err != nil {
 			return err
 		}
-		text, zone := schema.CreateRoutineText(r.WithModule(module), compat.None), "+00:00"
+		text, zone := replicaRoutine(r.WithModule(module)), "+00:00"
 		if r.Schedule != nil {
 			text, zone = replicaEvent(&r)
 		}
 		e.logStatement(d.Name, text)
 		e.logged.Statement.SQLMode, e.logged.Statement.TimeZone = r.SQLMode, zone
+		e.replay().createRoutine(r.WithModule(module))
 		e.next.PutRoutine(&r)
 		return kvutil.SetJSON(e.txn, metaKey(routinePrefix, r.ID), &r)
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // CreateView stores a view with the columns of its query, which the caller has planned. It stores no rows of a materialized view.
@@ -52,9 +53,22 @@ func (c *Catalog) CreateView(ctx context.Context, stmt *ast.CreateViewStmt, colu
 	})
 }
 
-// CreateViewText prints a view as SHOW CREATE VIEW does for a session whose database is db. Names in this database do not say it, so
+func checkOptionText(v *schema.Table) string {
+	if v.View.CheckOption == "" {
+		return ""
+	}
+	return " WITH " + v.View.CheckOption + " CHECK OPTION"
+}
+
+// CreateViewText prints a view for a session whose database is db. Names in this database do not say it, so
 // that a dump makes the same view in a copy of the database. Stored functions keep it if needsQualifier says so, or is nil.
 func CreateViewText(v *schema.Table, db string, needsQualifier func(function string) bool) string {
+	head, query := viewText(v, db, needsQualifier, func(_ int, name string) string { return sqlquote.Identifier(name) })
+	return head + query
+}
+
+// viewText returns the parts of CreateViewText before and after AS. column prints the name of the n-th column.
+func viewText(v *schema.Table, db string, needsQualifier func(string) bool, column func(n int, name string) string) (head, query string) {
 	name, text := sqlquote.Identifier(v.DB)+"."+sqlquote.Identifier(v.Name), withValidAliases(dialect.ShowQuery(v.View.Select))
 	if strings.EqualFold(v.DB, db) {
 		name, text = sqlquote.Identifier(v.Name), withoutDatabase(text, v.DB, needsQualifier)
@@ -62,16 +76,22 @@ func CreateViewText(v *schema.Table, db string, needsQualifier func(function str
 	at := strings.LastIndexByte(v.View.Definer, '@')
 	cols := make([]string, len(v.Columns))
 	for i, c := range v.Columns {
-		cols[i] = sqlquote.Identifier(c.Name)
+		cols[i] = column(i+1, c.Name)
 	}
-	out := fmt.Sprintf("CREATE ALGORITHM=%s DEFINER=%s@%s SQL SECURITY %s VIEW %s (%s) AS %s", v.View.AlgorithmName(),
-		sqlquote.Identifier(v.View.Definer[:max(at, 0)]), sqlquote.Identifier(v.View.Definer[at+1:]), v.View.SecurityType(), name, strings.Join(cols, ", "),
-		text)
-	if v.View.CheckOption != "" {
-		out += " WITH " + v.View.CheckOption + " CHECK OPTION"
-	}
-	return out
+	head = fmt.Sprintf("CREATE ALGORITHM=%s DEFINER=%s@%s SQL SECURITY %s VIEW %s (%s) AS ", v.View.AlgorithmName(),
+		sqlquote.Identifier(v.View.Definer[:max(at, 0)]), sqlquote.Identifier(v.View.Definer[at+1:]), v.View.SecurityType(), name,
+		strings.Join(cols, ", "))
+	text = syntax.Replace(text, 0, func(t syntax.Token) string {
+		if t.Kind == syntax.String {
+			return controlEscapes.Replace(t.Text)
+		}
+		return ""
+	})
+	return head, text + checkOptionText(v)
 }
+
+// controlEscapes are for the bytes that dump tools and clients do not pass on.
+var controlEscapes = strings.NewReplacer("\x00", `\0`, "\r", `\r`, "\x1a", `\Z`)
 
 // withoutDatabase leaves db out of a stored SELECT, or returns it as it is where other names would then hide the tables of db.
 func withoutDatabase(text, db string, needsQualifier func(string) bool) string {

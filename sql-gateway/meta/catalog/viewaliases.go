@@ -23,7 +23,7 @@ func withValidAliases(text string) string {
 		if v, ok := astutil.Unparen(f.Expr).(ast.ValueExpr); ok && name == "" {
 			name = v.GetString() // a string is its own name
 		}
-		if name == "" || schema.IsValidColumnName(name) {
+		if name == "" || schema.IsValidColumnName(name) && !strings.Contains(name, "\x00") {
 			return
 		}
 		key := strings.ToLower(name)

@@ -1,8 +1,9 @@
 // Package compat defines the compatibility modes: which MySQL server a cluster presents to its clients.
 //
-// A mode changes only the defaults of sessions and the spelling of what they are shown. It changes no stored value and no
-// collation of an existing column, so a cluster can switch modes at any time. Stored definitions and the statements of the binary
-// log have the spelling of None in every mode.
+// Table lists what a mode changes. Code asks for a row by its name, as in mode.Has(LocksRanges), and never compares modes.
+//
+// A mode changes no stored value and no collation of an existing column, so a cluster can switch modes at any time. The expressions
+// of tables and the statements of the binary log are those of None in every mode. Stores do not know the mode.
 //
 // The catalog stores the cluster's Settings, and each gateway derives default values of system variables from them. One of these,
 // Variable, carries the mode into sessions. A session keeps the mode that it has started with, because its client has drawn
@@ -64,7 +65,7 @@ const (
 )
 
 func (m Mode) number() string {
-	if m == MySQL {
+	if m.Has(ReportsVersion84) {
 		return mysqlVersion
 	}
 	return noneVersion
@@ -92,24 +93,17 @@ func CheckVersion(number string) error {
 }
 
 // CommentVersion returns the latest version whose versioned comments are executed. Unless limited, that is the parser's.
-func (m Mode) CommentVersion() (version int, limited bool) { return mysqlCommentVersion, m == MySQL }
+func (m Mode) CommentVersion() (version int, limited bool) {
+	return mysqlCommentVersion, m.Has(LimitsComments)
+}
 
 // The IDs of utf8mb4_bin and mysqlCollation.
 const binaryCollationID, mysqlCollationID = 46, 255
 
 // GreetingCollation returns the ID of the collation that the handshake announces. Some clients adopt it for their connection.
 func (m Mode) GreetingCollation() uint8 {
-	if m == MySQL {
+	if m.Has(IgnoresCase) {
 		return mysqlCollationID
 	}
 	return binaryCollationID
 }
-
-// AnalyzesAsTree reports whether EXPLAIN ANALYZE has the format TREE while explain_format is one of MySQL's other formats.
-func (m Mode) AnalyzesAsTree() bool { return m == MySQL }
-
-// LocksRanges reports whether transactions use range locks unless scree_range_locks says otherwise.
-func (m Mode) LocksRanges() bool { return m == MySQL }
-
-// LoadsAtomically reports whether LOAD DATA outside a transaction commits once, instead of in batches.
-func (m Mode) LoadsAtomically() bool { return m == MySQL }

@@ -24,7 +24,7 @@ var nameCollator = sync.OnceValue(func() value.Collator {
 // mode no accents.
 func (m Mode) FoldName(name string) string {
 	return strings.Map(func(r rune) rune {
-		if m == MySQL && r >= utf8.RuneSelf && r < utf8.RuneError {
+		if m.Has(FoldsAccents) && r >= utf8.RuneSelf && r < utf8.RuneError {
 			r = rune(binary.BigEndian.Uint16(nameCollator().AppendKey(nil, utf8.AppendRune(nil, r))))
 		}
 		return unicode.ToLower(r)

@@ -11,7 +11,7 @@ type Settings struct {
 }
 
 // HasMySQLCollations reports whether character sets have MySQL's default collations rather than the binary ones.
-func (s Settings) HasMySQLCollations() bool { return s.MySQLCollations || s.Mode == MySQL }
+func (s Settings) HasMySQLCollations() bool { return s.MySQLCollations || s.Mode.Has(IgnoresCase) }
 
 // Collation returns the default collation of utf8mb4.
 func (s Settings) Collation() string {
@@ -31,7 +31,7 @@ func (s Settings) Defaults(number, release string) map[string]string {
 			vars[name] = mysqlCollation
 		}
 	}
-	if s.Mode == MySQL {
+	if s.Mode.Has(ExplainsAsMySQL) {
 		vars["explain_format"] = "TRADITIONAL"
 	}
 	return vars

@@ -12,7 +12,7 @@ import (
 
 // Charset spells the name of a character set or a collation. Other texts remain unchanged.
 func (m Mode) Charset(name string) string {
-	if rest, ok := strings.CutPrefix(name, "utf8"); m == MySQL && ok && (rest == "" || rest[0] == '_') {
+	if rest, ok := strings.CutPrefix(name, "utf8"); m.Has(SpellsUTF8MB3) && ok && (rest == "" || rest[0] == '_') {
 		return "utf8mb3" + rest
 	}
 	return name
@@ -35,7 +35,7 @@ func (m Mode) Value(name, value string) string {
 // HidesWidth reports whether a type is shown without its display width. MySQL keeps the width where it has an effect: for ZEROFILL,
 // and for TINYINT(1), which clients take for a boolean.
 func (m Mode) HidesWidth(ft *tipb.FieldType) bool {
-	if m != MySQL {
+	if !m.Has(HidesWidths) {
 		return false
 	}
 	switch ft.Tp {
@@ -50,7 +50,7 @@ func (m Mode) HidesWidth(ft *tipb.FieldType) bool {
 
 // EventStatus spells the status of an event.
 func (m Mode) EventStatus(status string) string {
-	if m == MySQL && status == "SLAVESIDE_DISABLED" {
+	if m.Has(SpellsReplica) && status == "SLAVESIDE_DISABLED" {
 		return "REPLICA_SIDE_DISABLED"
 	}
 	return status
@@ -58,7 +58,7 @@ func (m Mode) EventStatus(status string) string {
 
 // ReplicaKeyword returns the keyword for a replica, as in DISABLE ON REPLICA.
 func (m Mode) ReplicaKeyword() string {
-	if m == MySQL {
+	if m.Has(SpellsReplica) {
 		return "REPLICA"
 	}
 	return "SLAVE"

@@ -1,8 +1,10 @@
 package infoschema
 
 import (
+	"strings"
 	"time"
 
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -33,13 +35,7 @@ func partitions(src *scope) []Row {
 }
 
 func partitionRow(src *scope, t *schema.Table, id int64, name, position, method, expression, description, comment any) Row {
-	var count, width uint64
-	if st, ok := src.Catalog().Stats(id); ok {
-		count = uint64(max(st.Rows, 0))
-	}
-	for _, c := range t.Columns {
-		width += AverageWidth(c.Type)
-	}
+	count, width, data, index := sizeOf(src, t, id)
 	var partition, policy any
 	if name != nil {
 		partition = id
@@ -52,15 +48,19 @@ func partitionRow(src *scope, t *schema.Table, id int64, name, position, method,
 	}
 	return Row{
 		catalogName, t.DB, t.Name, name, nil, position, nil, method, nil, expression, nil, description,
-		count, width, count * width, uint64(0), count * 16 * uint64(len(t.Indexes)), uint64(0),
+		count, width, data, uint64(0), index, uint64(0),
 		time.Unix(t.Created, 0).UTC(), nil, nil, nil, comment, nil, nil, partition, policy,
 	}
 }
 
 // createOptions returns the Create_options value of SHOW TABLE STATUS.
-func createOptions(t *schema.Table) string {
-	if t.Partitioning != nil {
-		return "partitioned"
+func createOptions(t *schema.Table, mode compat.Mode) string {
+	var words []string
+	if mode.Has(compat.ShowsStorageOptions) {
+		words = t.Storage.CreateOptions()
 	}
-	return ""
+	if t.Partitioning != nil {
+		words = append(words, "partitioned")
+	}
+	return strings.Join(words, " ")
 }

@@ -17,12 +17,12 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -65,6 +65,7 @@ type Catalog interface {
 	PeekAutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error)
 	Accounts() *account.Set
 	Locks() *catalog.Locks
+	Features() *feature.Gate
 }
 
 // Row is one row: nil, string, int64, uint64, float64 or time.Time by the column's type.
@@ -310,27 +311,17 @@ func tableRow(src Source, t *schema.Table, autoInc func(*schema.Table) uint64) R
 	if !t.Virtual {
 		engine, created = "InnoDB", time.Unix(t.Created, 0).UTC()
 	}
-	var count, width uint64
-	if st, ok := src.Catalog().Stats(t.ID); ok {
-		count = uint64(st.Rows)
-	}
-	for _, c := range t.Columns {
-		width += AverageWidth(c.Type)
+	count, width, data, index := sizeOf(src, t, t.ID)
+	format := "Compact"
+	if src.Compatibility().Has(compat.ShowsStorageOptions) {
+		format = t.Storage.Format()
 	}
 	var auto any
 	if t.AutoColumn() != nil {
 		auto = autoInc(t)
 	}
-	return Row{catalogName, t.DB, t.Name, TableType(t.Virtual, false), engine, uint64(10), "Compact", count, width, count * width,
-		uint64(0), count * 16 * uint64(len(t.Indexes)), uint64(0), auto, created, nil, nil, t.Collate, nil, createOptions(t), t.Comment, t.ID}
-}
-
-// AverageWidth guesses the bytes of a value from its type alone.
-func AverageWidth(ft *tipb.FieldType) uint64 {
-	if column.KindOf(ft) != column.Bytes {
-		return 8
-	}
-	return uint64(min(max(ft.Flen/2, 8), 64))
+	return Row{catalogName, t.DB, t.Name, TableType(t.Virtual, false), engine, uint64(10), format, count, width, data,
+		uint64(0), index, uint64(0), auto, created, nil, nil, t.Collate, nil, createOptions(t, src.Compatibility()), t.Comment, t.ID}
 }
 
 func columns(src *scope) []Row {
@@ -604,9 +595,9 @@ func views(src *scope) []Row {
 	var rows []Row
 	src.eachTable(false, func(t *schema.Table) {
 		if v := t.View; v != nil {
-			query := dialect.ShowQuery(v.Select)
-			if p, _ := src.Access().Table(strings.ToLower(t.DB), strings.ToLower(t.Name)); p&account.ShowView == 0 {
-				query = ""
+			query := ""
+			if p, _ := src.Access().Table(strings.ToLower(t.DB), strings.ToLower(t.Name)); p&account.ShowView != 0 {
+				query = v.Definition()
 			}
 			rows = append(rows, Row{catalogName, t.DB, t.Name, query, cmp.Or(v.CheckOption, "NONE"), YesNo(v.IsUpdatable()), v.Definer, v.SecurityType(), v.Charset, v.Collate})
 		}

@@ -55,7 +55,7 @@ const objectName, exactWord, exactText = -305, -83, -46
 
 // InMode returns a system table with the column types that it has in mode. It returns other tables unchanged.
 func InMode(t *schema.Table, mode compat.Mode) *schema.Table {
-	if mode != compat.MySQL || !t.Virtual || t.View != nil {
+	if !mode.Has(compat.ExactSystemText) || !t.Virtual || t.View != nil {
 		return t
 	}
 	out := *t

@@ -39,7 +39,7 @@ func (a *Authorizer) Authorize(u Use) error {
 	}
 	if actor == nil {
 		// An account that may read every table may also read views that were imported without their definers.
-		if !u.View.Use.Writes && a.access.Global()&account.Select != 0 {
+		if !u.View.Use.Writes && a.access.Global()&account.Select != 0 && (!u.Files || a.check(&u) == nil) {
 			return nil
 		}
 		name := DefinerName(u.View.Definer)
@@ -72,13 +72,13 @@ func (a *Authorizer) AuthorizeAll(l *List) error {
 }
 
 // AuthorizeExplain makes the additional check for a use in a statement that is explained. A plan reveals the queries of views, so
-// the account itself needs SHOW VIEW on them and SELECT on their tables.
+// the account itself needs SHOW VIEW on them and SELECT on their tables, and FILE for their files.
 func (a *Authorizer) AuthorizeExplain(u Use) error {
 	if u.View == nil || u.Column != "" {
 		return nil
 	}
-	own := Use{DB: u.DB, Table: u.Table, Need: account.Select}
-	if u.Table == "" {
+	own := Use{DB: u.DB, Table: u.Table, Need: account.Select, Files: u.Files}
+	if u.Table == "" && !u.Files {
 		own = Use{DB: u.View.Use.DB, Table: u.View.Use.Table, Need: account.ShowView}
 	}
 	if a.check(&own) != nil {
@@ -114,7 +114,10 @@ func (a *Authorizer) definer(name string) *Authorizer {
 
 // check tests u against the authorizer's own account.
 func (a *Authorizer) check(u *Use) error {
-	if u.Private || u.Rule <= WholeTable && u.Need&^a.access.Global() == 0 {
+	if u.Files && !a.access.Has(account.File) {
+		return Lacks("FILE")
+	}
+	if u.Files || u.Private || u.Rule <= WholeTable && u.Need&^a.access.Global() == 0 {
 		return nil
 	}
 	if IsSystemDB(u.DB) && u.Need&^account.Select == 0 {

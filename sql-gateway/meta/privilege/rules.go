@@ -25,6 +25,8 @@ func (c *Checker) Check(node ast.StmtNode) error {
 	case *ast.SetOprStmt, *ast.InsertStmt, *ast.UpdateStmt, *ast.DeleteStmt, *ast.NonTransactionalDMLStmt, *ast.DoStmt, *ast.CallStmt,
 		*ast.AnalyzeTableStmt, *ast.OptimizeTableStmt, *dialect.TableStmt:
 		return nil // these need privileges only on what they resolve
+	case *dialect.CopyStmt:
+		return c.requireGlobal(account.File, "FILE")
 	case *ast.LoadDataStmt:
 		if n.FileLocRef != ast.FileLocClient && !c.access.Has(account.File) {
 			return c.denied()

@@ -11,8 +11,10 @@ import (
 
 // Use is a name that a statement has resolved to a table or a column, with the action on it and the acting account.
 type Use struct {
-	// DB and Table are empty if the use only enters View, whose definer must exist.
+	// DB and Table are empty if the use only enters View, whose definer must exist, or if it is of Files.
 	DB, Table string
+	// Files is set for a table function that reads files. It needs the FILE privilege.
+	Files bool
 	// Column is empty for a use of the table itself.
 	Column string
 	Need   account.Privileges

@@ -20,7 +20,7 @@ func (r Restrictions) cover(name string) bool {
 	case "sql_log_bin", "gtid_next":
 		return true
 	case "sql_require_primary_key":
-		return r.PrimaryKeys || r.Mode == compat.MySQL
+		return r.PrimaryKeys || r.Mode.Has(compat.GuardsPrimaryKeySetting)
 	}
 	return false
 }

@@ -13,6 +13,9 @@ import (
 // EventKind is the Routine.Kind of an event. An event is a Routine with a Schedule.
 const EventKind = "EVENT"
 
+// RunningEventState precedes the name of a running event in the State column of the process list.
+const RunningEventState = "Running event "
+
 // Schedule defines when an event runs. Times are Unix microseconds; 0 means unset.
 type Schedule struct {
 	At int64 `json:"at,omitempty"` // the time of a one-time event
@@ -128,4 +131,22 @@ func CreateEventText(r *Routine, zone *time.Location, mode compat.Mode) string {
 		out += " COMMENT " + QuoteText(r.Comment)
 	}
 	return out + " DO " + r.Body
+}
+
+// eventZoneComment begins a logged CREATE EVENT whose times are in another zone than its schedule.
+const eventZoneComment = "CREATE /* time zone "
+
+// WithEventZone adds a comment with the name of the event's time zone to a result of CreateEventText.
+func WithEventZone(text, zone string) string {
+	return eventZoneComment + zone + " */" + strings.TrimPrefix(text, "CREATE")
+}
+
+// EventZone returns the zone that WithEventZone has added to a statement, or "".
+func EventZone(text string) string {
+	rest, found := strings.CutPrefix(text, eventZoneComment)
+	if !found {
+		return ""
+	}
+	zone, _, _ := strings.Cut(rest, " */")
+	return zone
 }

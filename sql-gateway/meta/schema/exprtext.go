@@ -33,6 +33,8 @@ func ExprText(node ast.ExprNode) (string, error) {
 type exprPrinter struct {
 	strings.Builder
 	err error
+	// inView is set for the query of a view; see viewtext.go.
+	inView bool
 }
 
 func (p *exprPrinter) text(parts ...any) {
@@ -61,6 +63,9 @@ func (p *exprPrinter) list(nodes []ast.ExprNode, sep string) {
 }
 
 func (p *exprPrinter) expr(node ast.ExprNode) {
+	if p.inView && p.viewExpr(node) {
+		return
+	}
 	switch n := node.(type) {
 	case *ast.ParenthesesExpr:
 		p.expr(n.Expr)
@@ -109,9 +114,14 @@ func not(is bool) string {
 }
 
 // restore prints a node with the parser's formatter. It is the fallback for nodes that need no MySQL-specific form.
-func (p *exprPrinter) restore(n ast.Node) {
+func (p *exprPrinter) restore(n interface {
+	Restore(*format.RestoreCtx) error
+}) {
 	flags := format.RestoreStringSingleQuotes | format.RestoreStringEscapeBackslash |
 		format.RestoreKeyWordLowercase | format.RestoreNameBackQuotes
+	if p.inView {
+		flags |= format.RestoreStringWithoutDefaultCharset
+	}
 	if err := n.Restore(format.NewRestoreCtx(flags, p)); err != nil && p.err == nil {
 		p.err = fmt.Errorf("print %T: %w", n, err)
 	}
@@ -121,13 +131,14 @@ var operators = map[opcode.Op]string{
 	opcode.LogicAnd: "and", opcode.LogicOr: "or", opcode.LogicXor: "xor", opcode.IntDiv: "DIV", opcode.Mod: "%", opcode.NE: "<>",
 }
 
+func operatorText(op opcode.Op) string {
+	var b strings.Builder
+	op.Format(&b)
+	return cmp.Or(operators[op], b.String())
+}
+
 func (p *exprPrinter) binary(n *ast.BinaryOperationExpr) {
-	op, ok := operators[n.Op]
-	if !ok {
-		var b strings.Builder
-		n.Op.Format(&b)
-		op = b.String()
-	}
+	op := operatorText(n.Op)
 	p.text("(")
 	if n.Op == opcode.LogicAnd || n.Op == opcode.LogicOr {
 		p.list(flattenOperands(nil, n, n.Op), " "+op+" ")
@@ -150,7 +161,7 @@ func (p *exprPrinter) unary(n *ast.UnaryOperationExpr) {
 	case opcode.Not, opcode.Not2:
 		p.text("(not(", n.V, "))")
 	case opcode.Minus:
-		if v, ok := n.V.(*driver.ValueExpr); ok {
+		if v, ok := n.V.(*driver.ValueExpr); ok && !p.inView {
 			p.text("-", v)
 			return
 		}
@@ -433,7 +444,7 @@ func (c *Column) Reference() string {
 func checksText(t *Table) string {
 	var b strings.Builder
 	for _, c := range slices.SortedFunc(slices.Values(t.Checks), func(a, b *Check) int { return strings.Compare(a.Name, b.Name) }) {
-		b.WriteString(",\n  " + c.text())
+		b.WriteString(listElement(t.isOwnCheck(c), c.text()))
 	}
 	return b.String()
 }

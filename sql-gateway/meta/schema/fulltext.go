@@ -176,9 +176,7 @@ func fulltextText(t *Table, ix *FulltextIndex) string {
 		names[i] = sqlquote.Identifier(t.Columns[off].Name)
 	}
 	text := "FULLTEXT KEY " + sqlquote.Identifier(ix.Name) + " (" + strings.Join(names, ",") + ")"
-	if ix.Comment != "" {
-		text += " COMMENT " + QuoteText(ix.Comment)
-	}
+	text += commentClause(" COMMENT ", ix.Comment, elementCommentMax)
 	if ix.Parser != "" {
 		text += " /*!50100 WITH PARSER " + sqlquote.Identifier(ix.Parser) + " */ "
 	}

@@ -1,5 +1,9 @@
 package schema
 
+import (
+	"strings"
+)
+
 // Materialization makes a view a materialized one. Its stored rows are derived data under the view's ID.
 type Materialization struct {
 	// Settings are the values of DefinitionVariables with which the query is evaluated, whoever reads the view.
@@ -37,6 +41,22 @@ func (m *Materialization) Get(name string) string {
 var DefinitionVariables = []string{
 	"sql_mode", "time_zone", "div_precision_increment", "default_week_format", "block_encryption_mode", "max_allowed_packet",
 	UTF8MB4Collation, DefaultCollations,
+}
+
+// CopiedVariables are the DefinitionVariables that a session can set, and so CREATE MATERIALIZED VIEW too.
+var CopiedVariables = []string{
+	"sql_mode", "time_zone", "div_precision_increment", "default_week_format", "block_encryption_mode", UTF8MB4Collation,
+}
+
+// Clause returns the words before VIEW that give a copy of the view the same settings.
+func (m *Materialization) Clause() string {
+	var list []string
+	for _, name := range CopiedVariables {
+		if value, ok := m.Lookup(name); ok {
+			list = append(list, name+"="+QuoteText(value))
+		}
+	}
+	return "MATERIALIZED (" + strings.Join(list, ", ") + ")"
 }
 
 // IsMaterialized reports whether t is a materialized view.

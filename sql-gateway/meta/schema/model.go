@@ -57,8 +57,10 @@ type Table struct {
 	// Inverted: this is the one index of a table that Postings or ElementsOf gives.
 	Inverted bool `json:"-"`
 	// Virtual tables (information_schema ...) have no keys; their rows come from the session.
-	Virtual bool  `json:"-"`
-	Created int64 `json:"created"` // unix seconds
+	Virtual bool `json:"-"`
+	// Files is nil except for the table of a function such as read_parquet.
+	Files   *FileSet `json:"-"`
+	Created int64    `json:"created"` // unix seconds
 	// SchemaTS is the timestamp from which on the table may be read in its present form: a new index has no entries for
 	// older snapshots.
 	SchemaTS uint64   `json:"schema_ts"`
@@ -77,7 +79,8 @@ type Table struct {
 	Placement string `json:"placement,omitempty"`
 	// Engine is the engine other than InnoDB that the definition names, in lower case. It describes the table at a
 	// replication source. Here it only decides whether MATCH needs an index.
-	Engine string `json:"engine,omitempty"`
+	Engine  string         `json:"engine,omitempty"`
+	Storage StorageOptions `json:"storage,omitzero"`
 	// Deferred are indexes that DISABLE KEYS has put off: they have no entries, and nobody knows of them.
 	Deferred []*Index `json:"deferred,omitempty"`
 	// Locks are those of LOCK TABLES.
@@ -95,6 +98,9 @@ type View struct {
 	Security  string `json:"security,omitempty"`
 	// CheckOption is LOCAL or CASCADED, or empty.
 	CheckOption string `json:"check_option,omitempty"`
+	// BeyondMySQL is set if MySQL would have refused the query for the names or types that it met at the view's creation.
+	// Package beyond knows what the text alone shows.
+	BeyondMySQL bool `json:"beyond_mysql,omitempty"`
 	// Materialized is nil for an ordinary view.
 	Materialized *Materialization `json:"materialized,omitempty"`
 }

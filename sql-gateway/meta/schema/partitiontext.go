@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/beyond"
 )
 
 // partitioningText returns the PARTITION BY clause for SHOW CREATE TABLE, inside a version comment as in MySQL 8.
@@ -123,6 +124,9 @@ var reservedWords = sync.OnceValue(func() map[string]bool {
 	out := make(map[string]bool)
 	for _, k := range parser.Keywords {
 		out[k.Word] = k.Reserved
+	}
+	for _, word := range beyond.Reserved {
+		out[strings.ToUpper(word)] = true
 	}
 	return out
 })

@@ -148,7 +148,18 @@ func policyText(name string) string {
 	if name == "" {
 		return ""
 	}
-	return " /*T![placement] PLACEMENT POLICY=" + sqlquote.Identifier(name) + " */"
+	return tidbOption("placement", "PLACEMENT POLICY="+sqlquote.Identifier(name))
+}
+
+// WithExplicitPolicy returns t for printing. If it has no policy although its database has one, the result names the default,
+// because a copy would inherit that of the database.
+func (s *Snapshot) WithExplicitPolicy(t *Table) *Table {
+	if db, err := s.Database(t.DB); err != nil || db.Placement == "" || t.Placement != "" || IsTemporary(t.ID) {
+		return t
+	}
+	explicit := *t
+	explicit.Placement = "DEFAULT"
+	return &explicit
 }
 
 // PolicyOption returns the policy name in the value of a PLACEMENT POLICY option, or "" for DEFAULT.

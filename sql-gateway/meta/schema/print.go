@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/charset"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -13,12 +14,45 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
+	"github.com/scree-db/scree/sql-gateway/parse/beyond"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// CreateTableText prints a table as SHOW CREATE TABLE does. nextID, when not 0, is the AUTO_INCREMENT value to show.
-func CreateTableText(t *Table, nextID uint64) string { return createTableText(t, nextID, compat.None) }
+// CreateTableText prints a table for a copy, which may be Scree in either mode. nextID, when not 0, is the AUTO_INCREMENT value.
+func CreateTableText(t *Table, nextID uint64) string {
+	return definitionsText(t, compat.None) + optionsText(t, nextID, compat.None, t.storageText(true)) + t.placingText()
+}
 
+// createTableText prints a table as SHOW CREATE TABLE does.
 func createTableText(t *Table, nextID uint64, mode compat.Mode) string {
+	storage := ""
+	if mode.Has(compat.ShowsStorageOptions) {
+		storage = t.storageText(false)
+	}
+	return definitionsText(t, mode) + optionsText(t, nextID, mode, storage) + t.placingText()
+}
+
+// StandardTableText is CreateTableTextIn for the SQL mode ANSI, which omits the options of the table and of its keys.
+func StandardTableText(t *Table, zone *time.Location, mode compat.Mode) (string, error) {
+	t, err := t.Clone().inZone(zone)
+	if err != nil {
+		return "", err
+	}
+	for _, ix := range slices.Concat(t.Indexes, t.Deferred, t.Arrays) {
+		ix.Comment = ""
+	}
+	placing := t.placingText()
+	parts := syntax.Parts(placing, 0)
+	for i := len(parts) - 1; i > 0; i-- {
+		if parts.Match(i, "engine = innodb") {
+			placing = placing[:parts[i].From-1] + placing[parts[i+2].To():]
+		}
+	}
+	return definitionsText(t, mode) + placing, nil
+}
+
+// definitionsText returns CREATE TABLE up to the options.
+func definitionsText(t *Table, mode compat.Mode) string {
 	var b strings.Builder
 	b.WriteString("CREATE ")
 	if IsTemporary(t.ID) {
@@ -32,30 +66,37 @@ func createTableText(t *Table, nextID uint64, mode compat.Mode) string {
 		b.WriteString("  " + columnText(t, c, mode))
 	}
 	for _, ix := range slices.Concat(t.withDeferred(), t.Arrays) {
-		b.WriteString(",\n  " + indexText(t, ix))
+		b.WriteString(listElement(t.isOwnIndex(ix), indexText(t, ix)))
 	}
 	for _, ix := range t.Fulltext {
 		b.WriteString(",\n  " + fulltextText(t, ix))
 	}
 	for _, ix := range t.Vectors {
-		b.WriteString(",\n  " + vectorIndexText(t, ix))
+		b.WriteString(listElement(true, vectorIndexText(t, ix)))
 	}
 	for _, f := range t.foreignKeysByName() {
 		b.WriteString(",\n  " + t.Definition(f))
 	}
-	b.WriteString(checksText(t))
-	fmt.Fprintf(&b, "\n) ENGINE=InnoDB")
+	return b.String() + checksText(t) + "\n)"
+}
+
+func optionsText(t *Table, nextID uint64, mode compat.Mode, storage string) string {
+	var b strings.Builder
+	b.WriteString(" ENGINE=InnoDB")
 	if nextID > 1 {
 		b.WriteString(t.nextNumberText(nextID))
 	}
 	b.WriteString(" DEFAULT CHARSET=" + mode.Charset(t.Charset))
-	if mode == compat.None || !impliedInMySQL(t.Charset, t.Collate) {
-		b.WriteString(" COLLATE=" + mode.Charset(t.Collate))
+	if !mode.Has(compat.PrintsCharsetsAsMySQL) || !impliedInMySQL(t.Charset, t.Collate) {
+		b.WriteString(collateClause(" COLLATE=", mode.Charset(t.Collate)))
 	}
-	if t.Comment != "" {
-		b.WriteString(" COMMENT=" + QuoteText(t.Comment))
-	}
-	return b.String() + policyText(t.Placement) + t.ttlText() + t.partitioningText()
+	b.WriteString(storage)
+	return b.String() + commentClause(" COMMENT=", t.Comment, tableCommentMax)
+}
+
+// placingText returns the clauses that follow MySQL's table options.
+func (t *Table) placingText() string {
+	return policyText(t.Placement) + t.ttlText() + t.partitioningText()
 }
 
 // QuoteText makes a string literal.
@@ -79,7 +120,7 @@ func isMySQLDefault(set, collation string) bool {
 func collationText(t *Table, c *Column, mode compat.Mode) (text string) {
 	name := CollationName(c.Type)
 	namesSet, namesCollation := c.Type.Charset != t.Charset, name != t.Collate
-	if mode == compat.MySQL {
+	if mode.Has(compat.PrintsCharsetsAsMySQL) {
 		namesSet, namesCollation = namesCollation, namesCollation || !isMySQLDefault(c.Type.Charset, name)
 	}
 	if !namesCollation {
@@ -88,19 +129,19 @@ func collationText(t *Table, c *Column, mode compat.Mode) (text string) {
 	if namesSet {
 		text = " CHARACTER SET " + mode.Charset(c.Type.Charset)
 	}
-	return text + " COLLATE " + mode.Charset(name)
+	return text + collateClause(" COLLATE ", mode.Charset(name))
 }
 
 func columnText(t *Table, c *Column, mode compat.Mode) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s", sqlquote.Identifier(c.Name), TypeStringIn(c.Type, mode))
+	fmt.Fprintf(&b, "%s %s", sqlquote.Identifier(c.Name), columnTypeText(c.Type, mode))
 	if HasCollation(c.Type) {
 		b.WriteString(collationText(t, c, mode))
 	}
 	if c.Type.Charset == charset.CharsetBin && t.Charset != charset.CharsetBin && (c.Type.Tp == column.TypeEnum || c.Type.Tp == column.TypeSet) {
 		b.WriteString(" CHARACTER SET binary") // other types say it by their names
 	}
-	b.WriteString(generatedText(c))
+	b.WriteString(generationClause(c))
 	notNull := c.Type.Flag&column.FlagNotNull != 0
 	switch {
 	case notNull:
@@ -108,22 +149,21 @@ func columnText(t *Table, c *Column, mode compat.Mode) string {
 	case c.Type.Tp == column.TypeTimestamp:
 		b.WriteString(" NULL")
 	}
-	b.WriteString(sridText(c) + defaultText(c, notNull))
+	ownDefault := beyond.Expression(c.DefaultGenerated) || column.IsVector(c.Type) && c.HasDefault && !c.DefaultNull
+	b.WriteString(sridText(c) + hiddenIf(ownDefault, defaultText(c, notNull)))
 	if c.OnUpdateNow {
 		b.WriteString(" ON UPDATE " + nowText(int(max(c.Type.Decimal, 0))))
 	}
 	if c.AutoRandom != nil {
 		b.WriteString(c.AutoRandom.text())
 	} else if c.Type.Flag&column.FlagAutoIncr != 0 {
-		b.WriteString(" AUTO_INCREMENT")
+		isFloat := c.Type.Tp == column.TypeFloat || c.Type.Tp == column.TypeDouble
+		b.WriteString(hiddenIf(isFloat || t.hasOnlyOwnKeys(c), " AUTO_INCREMENT"))
 	}
 	if c.Invisible {
 		b.WriteString(" /*!80023 INVISIBLE */")
 	}
-	if c.Comment != "" {
-		b.WriteString(" COMMENT " + QuoteText(c.Comment))
-	}
-	return b.String()
+	return b.String() + commentClause(" COMMENT ", c.Comment, elementCommentMax)
 }
 
 func defaultText(c *Column, notNull bool) string {
@@ -209,9 +249,7 @@ func indexText(t *Table, ix *Index) string {
 	default:
 		text = "KEY " + sqlquote.Identifier(ix.Name) + " " + cols
 	}
-	if ix.Comment != "" {
-		text += " COMMENT " + QuoteText(ix.Comment)
-	}
+	text += commentClause(" COMMENT ", ix.Comment, elementCommentMax)
 	if ix.Invisible {
 		text += " /*!80000 INVISIBLE */"
 	}
@@ -225,12 +263,17 @@ func CreateDatabaseText(db *Database, ifNotExists bool, mode compat.Mode) string
 		mark = "/*!32312 IF NOT EXISTS*/ "
 	}
 	implied, encryption := db.Collate == mysql.DefaultCollationName, ""
-	if mode == compat.MySQL {
+	if mode.Has(compat.PrintsCharsetsAsMySQL) {
 		implied, encryption = impliedInMySQL(db.Charset, db.Collate), " /*!80016 DEFAULT ENCRYPTION='N' */"
 	}
 	text := "CREATE DATABASE " + mark + sqlquote.Identifier(db.Name) + " /*!40100 DEFAULT CHARACTER SET " + mode.Charset(db.Charset)
-	if !implied {
-		text += " COLLATE " + mode.Charset(db.Collate)
+	switch collation := mode.Charset(db.Collate); {
+	case implied:
+		text += " */"
+	case beyond.Collation(collation) != "": // versioned comments do not nest
+		text += " */" + collateClause(" COLLATE ", collation)
+	default:
+		text += " COLLATE " + collation + " */"
 	}
-	return text + " */" + encryption + policyText(db.Placement)
+	return text + encryption + policyText(db.Placement)
 }

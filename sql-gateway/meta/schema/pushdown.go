@@ -69,22 +69,15 @@ func (t *Table) StoredScans() []*tipb.TableScan {
 	return scans
 }
 
-// LoadedColumns returns the offsets of the columns that a bulk load builds segments of. These are all that ANALYZE would build,
-// vectors, and JSON, which the stores omit if the rows are long. A table with a vector index needs all of its columns.
-func (t *Table) LoadedColumns() (offsets []int) {
-	for off, c := range t.Columns {
-		if !c.IsVirtual() && (!IsLong(c.Type) || column.IsVector(c.Type) || c.Type.Tp == column.TypeJSON || len(t.Vectors) > 0) {
-			offsets = append(offsets, off)
-		}
-	}
-	return offsets
-}
-
-// LoadedScan returns a scan of the LoadedColumns, for rows that are stored under tableID.
+// LoadedScan returns a scan of the columns that a bulk load builds segments of, for rows that are stored under tableID. These are
+// all that ANALYZE would build, vectors, and JSON, which the stores omit if the rows are long. A table with a vector index needs
+// all of its columns.
 func (t *Table) LoadedScan(tableID int64) *tipb.TableScan {
 	scan := &tipb.TableScan{TableId: tableID, PrimaryColumnIds: t.PrimaryIDs()}
-	for _, off := range t.LoadedColumns() {
-		scan.Columns = append(scan.Columns, t.ColumnInfo(off))
+	for off, c := range t.Columns {
+		if !c.IsVirtual() && (!IsLong(c.Type) || column.IsVector(c.Type) || c.Type.Tp == column.TypeJSON || len(t.Vectors) > 0) {
+			scan.Columns = append(scan.Columns, t.ColumnInfo(off))
+		}
 	}
 	return scan
 }
@@ -121,6 +114,20 @@ func (t *Table) AnalyzeSubject(inputs []int) *statistics.Subject {
 		if len(k.Columns) > 1 {
 			s.Keys = append(s.Keys, k)
 		}
+	}
+	return s
+}
+
+// LongSubject describes the stored columns that AnalyzeSubject skips, for statistics.Sizes. It returns nil if there are none.
+func (t *Table) LongSubject(rows int64) *statistics.Subject {
+	s := &statistics.Subject{Primary: t.PrimaryIDs(), Rows: rows, Scanned: statistics.SampleRows}
+	for off, c := range t.Columns {
+		if IsLong(c.Type) && !c.IsVirtual() {
+			s.Columns, s.Types = append(s.Columns, t.ColumnInfo(off)), append(s.Types, c.Type)
+		}
+	}
+	if s.Columns == nil {
+		return nil
 	}
 	return s
 }

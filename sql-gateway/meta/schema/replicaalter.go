@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 // ReplicaAlteration describes how a replica repeats an ALTER TABLE, apart from renaming the table.
@@ -28,8 +29,8 @@ type ReplicaAlteration struct {
 type ReplicaStatement struct{ DB, Text string }
 
 // ForReplica derives the statements for a replica from the differences between old and the draft. s is the current schema, and now
-// the time of the statement. renumbered is set if the statement sets the AUTO_INCREMENT counter.
-func (a *Alteration) ForReplica(s *Snapshot, old *Table, now time.Time, renumbered bool) (*ReplicaAlteration, error) {
+// the time of the statement. renumbered is set if the statement sets the AUTO_INCREMENT counter, whose value before is next.
+func (a *Alteration) ForReplica(s *Snapshot, old *Table, now time.Time, renumbered bool, next uint64) (*ReplicaAlteration, error) {
 	d := &tableDiff{ReplicaAlteration: ReplicaAlteration{Reloads: a.computesOwnValues(old)}, mayCopy: a.replicaMayCopy(old)}
 	if !d.Reloads { // the log has the time zone as an offset, and CURRENT_TIMESTAMP as a constant
 		d.Computed = slices.DeleteFunc(ComputedColumns(old, a.Table, Execution{MayCopy: d.mayCopy, Strict: !a.session.Lenient}),
@@ -43,11 +44,13 @@ func (a *Alteration) ForReplica(s *Snapshot, old *Table, now time.Time, renumber
 	if d.fresh, err = s.forReplica(a.Table); err != nil {
 		return nil, err
 	}
+	d.replaceVirtualColumns()
+	d.ownElements()
 	d.constraints()
 	d.dropIndexes()
 	d.columns()
 	d.addIndexes()
-	d.options(renumbered)
+	d.options(renumbered, next)
 	d.main = append(d.main, d.newConstraints...)
 	partitioning := d.partitions(&a.partitionChanges)
 	shared := []string{strings.Join(d.drops, ", "), strings.Join(d.main, ", ") + partitioning, strings.Join(d.defaults, ", ")}
@@ -82,7 +85,30 @@ type tableDiff struct {
 }
 
 // explicitColumnText prints a column with its character set and collation, whatever the table's defaults are.
-func explicitColumnText(c *Column) string { return columnText(new(Table), c, compat.None) }
+func (t *Table) explicitColumnText(c *Column) string {
+	plain := *t
+	plain.Charset, plain.Collate = "", ""
+	return columnText(&plain, c, compat.None)
+}
+
+// replaceVirtualColumns gives new IDs to the columns that MySQL has as virtual ones on only one side of the change, and to those
+// that are generated from them. MySQL cannot change such a column, so it is dropped and added.
+func (d *tableDiff) replaceVirtualColumns() {
+	isVirtual := func(c *Column) bool { return c.Generated != nil && !c.IsStored() && !c.isOwnGenerated() }
+	switches := func(c *Column) bool {
+		was := d.old.ColumnByID(c.ID)
+		return was != nil && was.isOwnGenerated() != c.isOwnGenerated() && isVirtual(was) != isVirtual(c)
+	}
+	columns := slices.Clone(d.fresh.Columns)
+	for i, c := range columns {
+		if switches(c) || slices.ContainsFunc(d.fresh.Inputs(c), switches) {
+			other := *c
+			other.ID, columns[i] = -c.ID, &other
+			d.Reloads, d.Computed = true, nil
+		}
+	}
+	d.fresh.Columns = columns
+}
 
 func (d *tableDiff) columns() {
 	var order []int64 // the replica's columns after the clauses so far
@@ -102,10 +128,10 @@ func (d *tableDiff) columns() {
 			}
 		}
 		order = slices.Insert(slices.DeleteFunc(order, func(id int64) bool { return id == c.ID }), i, c.ID)
-		switch was, text := d.old.ColumnByID(c.ID), explicitColumnText(c); {
+		switch was, text := d.old.ColumnByID(c.ID), d.fresh.explicitColumnText(c); {
 		case was == nil:
 			d.addColumn(c, position)
-		case position != "" || text != explicitColumnText(was) || d.readsOtherColumns(c):
+		case position != "" || text != d.old.explicitColumnText(was) || d.readsOtherColumns(c):
 			d.main = append(d.main, "CHANGE COLUMN "+was.Reference()+" "+text+position)
 		}
 	}
@@ -123,15 +149,57 @@ func (d *tableDiff) addColumn(c *Column, position string) {
 	first := *c
 	if c.DefaultExpr != "" || c.hasComputedDefault() {
 		first.dropDefault()
-		d.defaults = append(d.defaults, "MODIFY COLUMN "+explicitColumnText(c))
+		d.defaults = append(d.defaults, "MODIFY COLUMN "+d.fresh.explicitColumnText(c))
 	}
 	if c.DefaultExpr != "" {
 		first.HasDefault, first.Default = true, c.currentTimestamp(d.now)
 	}
-	d.main = append(d.main, "ADD COLUMN "+explicitColumnText(&first)+position)
+	d.main = append(d.main, "ADD COLUMN "+d.fresh.explicitColumnText(&first)+position)
 }
 
-// replicaIndex is an index of any kind.
+// ownElement is an index or check constraint that MySQL lacks, as the clauses that drop and add it.
+type ownElement struct{ drop, add string }
+
+func (t *Table) ownElements() (list []ownElement) {
+	for _, ix := range slices.Concat(t.withDeferred(), t.Arrays) {
+		if t.isOwnIndex(ix) {
+			list = append(list, ownElement{"DROP KEY " + sqlquote.Identifier(ix.Name), "ADD " + indexText(t, ix)})
+		}
+	}
+	for _, ix := range t.Vectors {
+		list = append(list, ownElement{"DROP KEY " + sqlquote.Identifier(ix.Name), "ADD " + vectorIndexText(t, ix)})
+	}
+	for _, c := range t.Checks {
+		if t.isOwnCheck(c) {
+			list = append(list, ownElement{"DROP CHECK " + sqlquote.Identifier(c.Name), "ADD " + c.text()})
+		}
+	}
+	return list
+}
+
+// ownElements drops and adds those that differ, in statements that only Scree executes. One with the same text differs if its names
+// mean other columns.
+func (d *tableDiff) ownElements() {
+	old, fresh := d.old.ownElements(), d.fresh.ownElements()
+	kept := func(e ownElement) bool {
+		return slices.Contains(old, e) && slices.Contains(fresh, e) && !slices.ContainsFunc(d.old.Named(), func(c *Column) bool {
+			now := d.fresh.Column(c.Name)
+			return strings.Contains(e.add, c.Reference()) && now != nil && now.ID != c.ID
+		})
+	}
+	for _, e := range old {
+		if !kept(e) {
+			d.before = append(d.before, syntax.Hide(e.drop, 0))
+		}
+	}
+	for _, e := range fresh {
+		if !kept(e) {
+			d.after = append(d.after, syntax.Hide(e.add, 0))
+		}
+	}
+}
+
+// replicaIndex is an index of any kind that MySQL has.
 type replicaIndex struct {
 	id                 int64
 	name, text         string
@@ -142,11 +210,14 @@ type replicaIndex struct {
 func (t *Table) replicaIndexes() (list []replicaIndex) {
 	part := func(offset int) string {
 		if c := t.Columns[offset]; c.Hidden {
-			return c.Reference()
+			return fmt.Sprint(c.Reference(), c.ID < 0) // see replaceVirtualColumns
 		}
 		return fmt.Sprint(t.Columns[offset].ID)
 	}
 	for _, ix := range slices.Concat(t.withDeferred(), t.Arrays) {
+		if t.isOwnIndex(ix) {
+			continue
+		}
 		shape := QuoteText(ix.Comment)
 		for _, p := range ix.Columns {
 			shape += fmt.Sprintln(part(p.Offset), t.PrefixLength(p), p.Desc)
@@ -225,7 +296,7 @@ func (d *tableDiff) constraints() {
 		}
 	}
 	for _, c := range d.old.Checks {
-		if !d.keepsCheck(c) {
+		if !d.keepsCheck(c) && !d.old.isOwnCheck(c) {
 			kind := "CONSTRAINT" // MariaDB has no DROP CHECK
 			if d.old.hasIndexNamed(c.Name) || d.old.ForeignKey(c.Name) != nil {
 				kind = "CHECK"
@@ -234,7 +305,7 @@ func (d *tableDiff) constraints() {
 		}
 	}
 	for _, c := range d.fresh.Checks {
-		if !d.keepsCheck(c) {
+		if !d.keepsCheck(c) && !d.fresh.isOwnCheck(c) {
 			d.newConstraints = append(d.newConstraints, "ADD "+c.text())
 		}
 	}
@@ -244,7 +315,7 @@ func (d *tableDiff) constraints() {
 func (d *tableDiff) keepsCheck(c *Check) bool {
 	same := func(o *Check) bool { return o.text() == c.text() }
 	return slices.ContainsFunc(d.old.Checks, same) && slices.ContainsFunc(d.fresh.Checks, same) &&
-		SameExpr(d.old, c.Expr, d.fresh, c.Expr)
+		SameExpr(d.old, c.Expr, d.fresh, c.Expr) && d.old.isOwnCheck(c) == d.fresh.isOwnCheck(c)
 }
 
 // parentKey identifies the columns that a foreign key of t references. If they belong to t, it does not depend on their names.
@@ -258,16 +329,26 @@ func (t *Table) parentKey(f *ForeignKey) (key []string) {
 	return key
 }
 
-func (d *tableDiff) options(renumbered bool) {
+func (d *tableDiff) options(renumbered bool, next uint64) {
 	old, fresh := d.old, d.fresh
 	if old.Collate != fresh.Collate {
-		d.main = append(d.main, "DEFAULT CHARSET="+fresh.Charset+" COLLATE="+fresh.Collate)
+		d.main = append(d.main, "DEFAULT CHARSET="+fresh.Charset+collateClause(" COLLATE=", fresh.Collate))
 	}
-	if old.Comment != fresh.Comment {
+	switch {
+	case old.Comment == fresh.Comment:
+	case exceeds(fresh.Comment, tableCommentMax):
+		d.after = append(d.after, commentClause(" COMMENT=", fresh.Comment, tableCommentMax))
+	default:
 		d.main = append(d.main, "COMMENT="+QuoteText(fresh.Comment))
 	}
-	if fresh.AutoColumn() != nil && (renumbered && !d.Reloads || d.Reloads && fresh.AutoIncStart > 1) {
-		d.after = append(d.after, fresh.nextNumberText(max(fresh.AutoIncStart, 1)))
+	if renumbered {
+		next = fresh.AutoIncStart
+	}
+	if fresh.AutoColumn() != nil && (renumbered && !d.Reloads || d.Reloads && next > 1) { // a reload resets the counter
+		d.after = append(d.after, fresh.nextNumberText(max(next, 1)))
+	}
+	if old.Storage != fresh.Storage {
+		d.after = append(d.after, syntax.Hide(fresh.Storage.allOptions(), 0))
 	}
 	if old.TTL != nil && (fresh.TTL == nil || fresh.TTL.Column != old.TTL.Column) {
 		d.before = append(d.before, "/*T![ttl] REMOVE TTL */")

@@ -20,21 +20,20 @@ func (s *Snapshot) ReplicaCreateTable(t *Table) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return withMariaDBAlternatives(CreateTableText(t, t.AutoIncStart)), nil
+	return withMariaDBAlternatives(CreateTableText(s.WithExplicitPolicy(t), t.AutoIncStart)), nil
 }
 
 // ReplicaDatabaseOptions returns the name and the options of a database, as they follow CREATE DATABASE or ALTER DATABASE.
 func ReplicaDatabaseOptions(db *Database) string {
-	return withMariaDBCollations(sqlquote.Identifier(db.Name)+" CHARACTER SET "+db.Charset+" COLLATE "+db.Collate) +
+	return withMariaDBCollations(sqlquote.Identifier(db.Name)+" CHARACTER SET "+db.Charset+collateClause(" COLLATE ", db.Collate)) +
 		policyText(db.Placement)
 }
 
 // forReplica returns a copy of t for printing. Its TIMESTAMP defaults are in UTC, and its foreign keys spell their parents as s
-// does, because names are case-sensitive on most replicas. It lacks the foreign keys that replicas cannot have, and the vector
-// indexes, which MySQL does not know.
+// does, because names are case-sensitive on most replicas. It lacks the foreign keys that replicas cannot have.
 func (s *Snapshot) forReplica(t *Table) (_ *Table, err error) {
 	out := *t
-	out.Columns, out.ForeignKeys, out.Vectors = slices.Clone(t.Columns), nil, nil
+	out.Columns, out.ForeignKeys = slices.Clone(t.Columns), nil
 	for i, c := range t.Columns {
 		if out.Columns[i], err = c.InZone(time.UTC); err != nil {
 			return nil, err
@@ -91,7 +90,7 @@ func withMariaDBCollations(text string) string {
 			name = parts[i+2]
 		}
 		other := mariaDBCollation(name.Word)
-		if other == name.Word {
+		if other == name.Word || strings.HasSuffix(text[:p.From], "/*!80000 ") { // see collateClause
 			continue
 		}
 		b.WriteString(text[end:p.From] + "/*!80000 COLLATE " + name.Word + " */ /*M! COLLATE " + other + " */")
@@ -117,7 +116,7 @@ const columnNameMax = 64
 // ReplicaViewColumn returns the name of a view's column. If that is the text of an expression and not a valid name, it returns the
 // name that MySQL generates for the n-th column.
 func ReplicaViewColumn(name string, n int) string {
-	if name == "" || strings.HasSuffix(name, " ") || utf8.RuneCountInString(name) > columnNameMax {
+	if name == "" || strings.HasSuffix(name, " ") || strings.Contains(name, "\x00") || utf8.RuneCountInString(name) > columnNameMax {
 		return "Name_exp_" + strconv.Itoa(n)
 	}
 	return name

@@ -20,6 +20,9 @@ func (a *Alteration) computesOwnValues(old *Table) bool {
 		switch {
 		case c.IsAutoIncrement() && (was == nil || !was.IsAutoIncrement()): // the numbers depend on the order of the rows
 			return true
+		case c.isOwnGenerated() &&
+			(was == nil || !sameEncoding(was, c) || !sameGeneration(old, was, a.Table, c) || a.retypesInputs(old, c)):
+			return true // MySQL has an ordinary column
 		case was == nil:
 			implicit := c.Type.Flag&column.FlagNotNull != 0 && !c.HasDefault && c.Generated == nil
 			filledEmpty := c.Type.Tp == column.TypeJSON || column.IsVector(c.Type) // by MariaDB and MySQL, respectively
@@ -71,7 +74,7 @@ func restatesStored(old, altered *Table) bool {
 	byOldOffset := func(a, b *Column) int { return old.ColumnByID(a.ID).Offset - old.ColumnByID(b.ID).Offset }
 	reordered := !slices.IsSortedFunc(kept, byOldOffset)
 	return slices.ContainsFunc(kept, func(c *Column) bool {
-		return c.IsStored() && (reordered || explicitColumnText(c) != explicitColumnText(old.ColumnByID(c.ID)))
+		return c.IsStored() && (reordered || altered.explicitColumnText(c) != old.explicitColumnText(old.ColumnByID(c.ID)))
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/parse/beyond"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -22,6 +23,9 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 		}
 		switch {
 		case c.Generated == nil:
+		case c.isOwnGenerated():
+			warn("Column %s of %s.%s is an ordinary one on MySQL and MariaDB, which lack its expression: they get its values from the log, "+
+				"and cannot load a dump that omits them", c.Name, t.DB, t.Name)
 		case !c.IsStored():
 			if doubt := t.VirtualDoubt(c); doubt != "" {
 				warn("MySQL and MariaDB replicas compute virtual column %s of %s.%s themselves, and may get other values from %s",
@@ -37,7 +41,11 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 				c.Name, t.DB, t.Name)
 		}
 	}
+	if t.exceedsInnoDBRow() {
+		warn("A MySQL replica may stop at %s.%s, whose rows can exceed 65,535 bytes, or 8,126 in a page", t.DB, t.Name)
+	}
 	warnings = append(warnings, t.collationWarnings()...)
+	warnings = append(warnings, t.mergedKeyWarnings()...)
 	mixed := func(child, parent *Table, f *ForeignKey) {
 		if mixesCollations(child, parent, f) {
 			warn("Replicas lack foreign key %s of %s.%s until both of its sides have the same collation", f.Name, child.DB, child.Name)
@@ -45,7 +53,7 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 	}
 	for _, f := range t.ForeignKeys {
 		mixed(t, s.parentOf(t, f), f)
-		if c := t.storedFromKey(f); c != nil && (f.OnUpdate == Cascade || f.OnUpdate == SetNull || f.OnDelete == SetNull) {
+		if c := t.storedFromKey(f); c != nil && f.changesChild() {
 			warn("A MySQL replica stops at %s.%s: column %s is generated from a column that foreign key %s changes",
 				t.DB, t.Name, c.Name, f.Name)
 		}
@@ -62,6 +70,44 @@ func (s *Snapshot) ReplicaWarnings(t *Table) (warnings []Warning) {
 func ComputedWarning(t *Table, columns []*Column) Warning {
 	return Warnf(mysql.ErrBinlogUnsafeStatement, "MySQL and MariaDB replicas compute the values of %s of %s.%s themselves, "+
 		"and may get others: compare the tables", NameColumns(columns), t.DB, t.Name)
+}
+
+// exceedsInnoDBRow estimates whether MySQL refuses t for the size of its rows. It counts integers and times as 4 bytes.
+func (t *Table) exceedsInnoDBRow() bool {
+	const rowMax, pageMax, blobPointer, offPage = 65535, 8126, 12, 41
+	row, page := 0, 0
+	for _, c := range t.Named() {
+		size, inPage := 4, 4
+		switch ft := c.Type; {
+		case ft.Tp == column.TypeVarchar || ft.Tp == column.TypeString:
+			size = int(ft.Flen)*maxCharBytes(ft.Charset) + 1
+			if inPage = size; size > 256 {
+				inPage = offPage
+			}
+		case ft.Tp == column.TypeDecimal:
+			size, inPage = int(ft.Flen)*4/9+1, int(ft.Flen)*4/9+1
+		case !mayDefault(c) || ft.Tp == column.TypeJSON || column.IsGeometry(ft) || column.IsVector(ft):
+			size, inPage = blobPointer, offPage
+		}
+		row, page = row+size, page+inPage
+	}
+	return row > rowMax || page > pageMax
+}
+
+// mergedKeyWarnings names the unique keys for which MySQL has a substitute collation that may take distinct values for equal.
+func (t *Table) mergedKeyWarnings() (warnings []Warning) {
+	for _, ix := range t.withDeferred() {
+		for _, part := range ix.Columns {
+			own := CollationName(t.Columns[part.Offset].Type)
+			if other := beyond.Collation(own); ix.Unique && other != "" && other != "utf8mb4_0900_bin" {
+				warnings = append(warnings, Warnf(mysql.ErrBinlogUnsafeStatement,
+					"A MySQL replica has %s in place of %s, and stops if it then finds duplicates in key %s of %s.%s",
+					other, own, ix.Name, t.DB, t.Name))
+				break
+			}
+		}
+	}
+	return warnings
 }
 
 // collationWarnings names the expressions that a MariaDB replica evaluates itself, in a substitute for a collation of MySQL 8.
@@ -82,7 +128,7 @@ func (t *Table) collationWarnings() (warnings []Warning) {
 		}
 	}
 	for _, c := range t.Named() {
-		if c.Generated != nil && !c.IsStored() {
+		if c.Generated != nil && !c.IsStored() && !c.isOwnGenerated() {
 			check("virtual column "+c.Name, c)
 		}
 	}
@@ -114,7 +160,7 @@ func hasForeignEscape(text string) bool {
 func (t *Table) storedFromKey(f *ForeignKey) *Column {
 	inKey := func(c *Column) bool { return slices.Contains(f.Columns, c.ID) }
 	for _, c := range t.Columns {
-		if c.IsStored() && slices.ContainsFunc(t.columnsIn(c.Generated.Expr), inKey) {
+		if c.IsStored() && !c.isOwnGenerated() && slices.ContainsFunc(t.columnsIn(c.Generated.Expr), inKey) {
 			return c
 		}
 	}

@@ -47,6 +47,13 @@ type Routine struct {
 	Schedule *Schedule `json:"schedule,omitempty"`
 }
 
+// Header returns what program.Compile needs of a routine or event in SQL.
+func (r *Routine) Header() *program.Header {
+	return &program.Header{
+		Kind: program.Kind(r.Kind), Name: program.Name{DB: r.DB, Name: r.Name}, Params: r.ParamText, Returns: r.ReturnText, Body: r.Body,
+	}
+}
+
 // RoutineParam is a parameter of a procedure or function.
 type RoutineParam struct {
 	Mode string          `json:"mode"` // IN, OUT or INOUT
@@ -104,13 +111,14 @@ func CreateRoutineText(r *Routine, mode compat.Mode) string {
 		if HasCollation(r.Returns) {
 			b.WriteString(" CHARSET " + mode.Charset(r.Returns.Charset))
 			usual, err := value.DefaultCollation(r.Returns.Charset)
-			if mode == compat.MySQL {
+			asMySQL := mode.Has(compat.PrintsCharsetsAsMySQL)
+			if asMySQL {
 				usual, err = value.MySQLDefaultCollation(r.Returns.Charset)
 			}
 			inherits := strings.HasPrefix(r.DBCollate, r.Returns.Charset+"_") // without COLLATE, the database's applies
 			name := CollationName(r.Returns)
 			unusual := err != nil || name != usual.Name
-			if name != r.DBCollate && (unusual || inherits) || unusual && mode == compat.MySQL { // MySQL would not inherit it
+			if name != r.DBCollate && (unusual || inherits) || unusual && asMySQL { // MySQL would not inherit it
 				b.WriteString(" COLLATE " + mode.Charset(name))
 			}
 		}

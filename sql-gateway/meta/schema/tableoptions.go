@@ -40,8 +40,9 @@ var ignoredOptions = map[ast.TableOptionType]string{
 }
 
 // otherOption handles the table options that options does not. Options in neither map, such as ROW_FORMAT and
-// KEY_BLOCK_SIZE, configure MySQL's storage engines. They are silently ignored, because Scree has a single storage format.
+// KEY_BLOCK_SIZE, configure MySQL's storage engines. They are only recorded, because Scree has a single storage format.
 func (b *tableBuilder) otherOption(o *ast.TableOption) error {
+	b.Table.Storage.set(o)
 	if ok, err := b.ttlOption(o); ok {
 		return err
 	}

@@ -62,14 +62,23 @@ func (c *Column) InZone(zone *time.Location) (*Column, error) {
 	return &local, nil
 }
 
-// CreateTableTextIn is CreateTableText with TIMESTAMP defaults in zone, and with the spellings of mode.
-func CreateTableTextIn(t *Table, nextID uint64, zone *time.Location, mode compat.Mode) (_ string, err error) {
+// CreateTableTextIn prints a table as SHOW CREATE TABLE does, with TIMESTAMP defaults in zone, and with the spellings of mode.
+func CreateTableTextIn(t *Table, nextID uint64, zone *time.Location, mode compat.Mode) (string, error) {
+	local, err := t.inZone(zone)
+	if err != nil {
+		return "", err
+	}
+	return createTableText(local, nextID, mode), nil
+}
+
+// inZone is Column.InZone for all columns.
+func (t *Table) inZone(zone *time.Location) (_ *Table, err error) {
 	local := *t
 	local.Columns = slices.Clone(t.Columns)
 	for i, c := range t.Columns {
 		if local.Columns[i], err = c.InZone(zone); err != nil {
-			return "", err
+			return nil, err
 		}
 	}
-	return createTableText(&local, nextID, mode), nil
+	return &local, nil
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
 // Trigger runs for each row that a statement changes in its table.
@@ -27,7 +28,7 @@ type Origin struct {
 	Collate   string `json:"collate"`
 	DBCollate string `json:"db_collate"`
 	Created   int64  `json:"created"` // unix microseconds
-	// MySQLCollations is set for a program that was created in the mode compat.MySQL; see VariableType.
+	// MySQLCollations is set for a program that was created with compat.CollatesVariables; see VariableType.
 	MySQLCollations bool `json:"mysql_collations,omitempty"`
 }
 
@@ -70,6 +71,21 @@ type TriggerOrder struct {
 
 // CodeNoOtherTrigger is ER_REFERENCED_TRG_DOES_NOT_EXIST.
 const CodeNoOtherTrigger = 3011
+
+// Header returns what program.Compile needs of a trigger of t.
+func (tr *Trigger) Header(t *Table) *program.Header {
+	return &program.Header{
+		Kind: program.Trigger, Name: program.Name{DB: t.DB, Name: tr.Name}, Timing: tr.Timing, On: tr.Event, Body: tr.Body,
+	}
+}
+
+// Variables returns the columns of t as its triggers see them.
+func (t *Table) Variables() (columns []*program.Variable) {
+	for _, c := range t.Columns {
+		columns = append(columns, &program.Variable{Name: c.Name, Type: c.Type, Hidden: c.Hidden})
+	}
+	return columns
+}
 
 // CreateTriggerText prints a trigger as SHOW CREATE TRIGGER does.
 func CreateTriggerText(t *Table, tr *Trigger) string {

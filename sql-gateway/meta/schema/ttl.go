@@ -63,8 +63,8 @@ func (t *Table) ttlText() string {
 	if t.TTL.Enable {
 		enable = "ON"
 	}
-	return fmt.Sprintf(" /*T![ttl] TTL=%s + INTERVAL %s %s */ /*T![ttl] TTL_ENABLE='%s' */ /*T![ttl] TTL_JOB_INTERVAL='%s' */",
-		sqlquote.Identifier(c.Name), t.TTL.Interval, t.TTL.Unit, enable, t.TTL.JobInterval)
+	return tidbOption("ttl", fmt.Sprintf("TTL=%s + INTERVAL %s %s", sqlquote.Identifier(c.Name), t.TTL.Interval, t.TTL.Unit)) +
+		tidbOption("ttl", "TTL_ENABLE='"+enable+"'") + tidbOption("ttl", "TTL_JOB_INTERVAL='"+t.TTL.JobInterval+"'")
 }
 
 // TiDB's error codes and messages.

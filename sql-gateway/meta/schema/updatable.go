@@ -33,7 +33,8 @@ func (v *View) IsUpdatable() bool {
 		return !aggregates
 	})
 	return !aggregates && !hasOuterJoin(query.From.TableRefs) &&
-		!astutil.Contains(query.From, func(*dialect.JSONTable) bool { return true })
+		!astutil.Contains(query.From, func(*dialect.JSONTable) bool { return true }) &&
+		!astutil.Contains(query.From, func(*dialect.FileTable) bool { return true })
 }
 
 func hasOuterJoin(node ast.ResultSetNode) bool {

@@ -136,7 +136,7 @@ func vectorIndexText(t *Table, ix *VectorIndex) string {
 		text += " COMMENT " + QuoteText(ix.Comment)
 	}
 	if ix.Invisible {
-		text += " /*!80000 INVISIBLE */"
+		text += " INVISIBLE"
 	}
 	return text + " `DISTANCE`=" + ix.Distance
 }

@@ -7,6 +7,8 @@ type Table struct {
 	Columns map[int64]*Column `json:"columns,omitempty"`
 	// Keys holds the statistics of multi-column indexes by id, including a clustered primary key.
 	Keys map[int64]*Key `json:"keys,omitempty"`
+	// LongBytes are the average bytes per row of the long columns, which Columns lacks. Older releases do not measure them.
+	LongBytes map[int64]float64 `json:"long_bytes,omitempty"`
 	// Sample is a sample of the rows. It is nil if an older release analyzed the table.
 	Sample *Rows `json:"sample,omitempty"`
 }
@@ -45,6 +47,7 @@ func (t *Table) Key(id int64) *Key {
 // Summary returns t without its histograms and its sample.
 func (t *Table) Summary() *Table {
 	out := &Table{Rows: t.Rows, Columns: make(map[int64]*Column, len(t.Columns)), Keys: make(map[int64]*Key, len(t.Keys))}
+	out.LongBytes = t.LongBytes
 	for id, c := range t.Columns {
 		out.Columns[id] = &Column{Distinct: c.Distinct, Nulls: c.Nulls, Bytes: c.Bytes}
 	}

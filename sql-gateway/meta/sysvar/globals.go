@@ -28,6 +28,8 @@ type Options struct {
 	Check func(ctx context.Context, name, val string) error
 	// Changed, if not nil, is called for each new value, in the order of the changes. It runs under the mutex of Globals.
 	Changed func(name, val string)
+	// Derive, if not nil, updates read-only variables that depend on others before a change is published, under the mutex.
+	Derive func(vals map[string]string)
 }
 
 // Store persists global variables for all gateways. coordination.Member implements it.
@@ -182,6 +184,9 @@ func (g *Globals) change(to map[string]string) {
 	}
 	if vals == nil {
 		return
+	}
+	if g.opts.Derive != nil {
+		g.opts.Derive(vals)
 	}
 	g.vals.Store(&vals)
 	for name, val := range to {

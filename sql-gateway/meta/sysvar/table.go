@@ -60,6 +60,7 @@ var effective = []*Definition{
 	number("net_read_timeout", 30, 1, YearSeconds),
 	number("net_write_timeout", 60, 1, YearSeconds),
 	onOff("require_secure_transport", "OFF").only(Global),
+	onOff("scree_auto_tls", "OFF").only(Global),
 	number("wait_timeout", 28_800, 0, YearSeconds),
 
 	// Accounts
@@ -147,6 +148,7 @@ var effective = []*Definition{
 	text("sql_mode", defaultSQLMode).listOf(checkSQLMode),
 	onOff("sql_notes", "ON"),
 	onOff("sql_require_primary_key", "OFF"),
+	onOff("sql_quote_show_create", "ON"),
 	onOff("sql_safe_updates", "OFF"),
 	number("sql_select_limit", maxInt63, 0, maxInt63),
 	onOff("tidb_enable_non_prepared_plan_cache", "ON"),

@@ -85,7 +85,7 @@ func normalExpr(c syntax.Tokens) string {
 }
 
 func shapeOf(t Table) (s tableShape) {
-	body, _ := syntax.Parts(t.Definition, 0).Enclosed()
+	body, _ := syntax.Parts(syntax.Reveal(t.Definition, 0), 0).Enclosed()
 	for _, item := range body.Split() {
 		if len(item) == 0 {
 			continue

@@ -180,8 +180,8 @@ func (r *rewriter) generateSeries(i int) {
 	if step > 0 && r.Word(step) == "interval" {
 		args = r.span(i+1, step) + " " + seriesStepCall + "(DATE_ADD(NULL, " + r.span(step, last) + ")))"
 	}
-	alias, after := "", r.Word(last+1)
-	if r.At(last+1).Kind == syntax.End || syntax.IsOneOf(after, afterAlias) || syntax.IsOneOf(after, afterTable) {
+	alias := ""
+	if r.lacksAlias(last) {
 		alias = " AS generate_series"
 	}
 	if r.Word(i-1) == "lateral" {
@@ -190,11 +190,21 @@ func (r *rewriter) generateSeries(i int) {
 	r.substitute(i, last+1, "LATERAL (SELECT ", seriesCall+args+")"+alias)
 }
 
+// lacksAlias reports whether no alias follows the table function that ends with token last.
+func (r *rewriter) lacksAlias(last int) bool {
+	after := r.Word(last + 1)
+	return r.At(last+1).Kind == syntax.End || syntax.IsOneOf(after, afterAlias) || syntax.IsOneOf(after, afterTable)
+}
+
 // startsTable reports whether a table reference starts at token i.
 func (r *rewriter) startsTable(i int) bool {
 	switch r.Word(i - 1) {
 	case "join", "lateral":
 		return true
+	case "update":
+		return r.Word(i-2) != "key"
+	case "straight_join":
+		return r.Word(r.PreviousOf(i, clauseKeywords)) != "select"
 	case "(":
 		return r.startsTable(i - 1)
 	case "from", ",":

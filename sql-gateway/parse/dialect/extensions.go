@@ -114,6 +114,7 @@ func init() {
 		analyticalClause("(", (*rewriter).call),
 		analyticalClause("group by all", (*rewriter).groupByAll),
 		analyticalClause("generate_series (", (*rewriter).generateSeries),
+		analyticalClause(fileFunctions+" (", (*rewriter).fileTable).needs(feature.FileScans),
 		analyticalClause("qualify", (*rewriter).qualify),
 
 		synonym("begin work $", "BEGIN"),

@@ -31,6 +31,7 @@ const (
 	jsonTableCall    = "scree_json_table"
 	seriesCall       = "scree_generate_series"
 	seriesStepCall   = "scree_step"
+	filesCall        = "scree_files"
 	likePatternCall  = "scree_like_pattern"
 	soundsLikeCall   = "scree_sounds_like"
 	introducedCall   = "scree_introduced"
@@ -243,6 +244,11 @@ func decodeTableFunction(ts *ast.TableSource) {
 	field := s.Fields.Fields[0].Expr
 	if args, ok := internalCall(field, jsonTableCall, 3); ok {
 		ts.Lateral, ts.Source = false, &JSONTable{Doc: args[0], Path: literalText(args[1]), Columns: literalText(args[2])}
+	}
+	if call, ok := field.(*ast.FuncCallExpr); ok && call.FnName.L == filesCall {
+		if files := decodeFileTable(call.Args); files != nil {
+			ts.Lateral, ts.Source = false, files
+		}
 	}
 	if call, ok := field.(*ast.FuncCallExpr); ok && call.FnName.L == seriesCall {
 		series := &Series{Args: call.Args}

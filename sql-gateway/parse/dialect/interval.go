@@ -10,12 +10,15 @@ const intervalUnits = "microsecond|second|minute|hour|day|week|month|quarter|yea
 //
 //	INTERVAL (1 + 2) DAY  =>  INTERVAL scree_value(1 + 2) DAY
 func (r *rewriter) interval(i int) {
-	end := r.ClosingParen(i + 1)
+	end, call := r.ClosingParen(i+1), intervalCall
+	if r.Tokens[i].To() == r.Tokens[i+1].From {
+		call = " " + call
+	}
 	if r.startsQuery(i + 2) {
-		r.set(i+1, end+1, intervalCall+"("+r.span(i+1, end+1)+")")
+		r.set(i+1, end+1, call+"("+r.span(i+1, end+1)+")")
 		return
 	}
 	if r.NextOf(i+2, ",") >= end && r.Match(r.NextOf(end+1, ",|interval|"+intervalUnits), intervalUnits) {
-		r.insert(i+1, intervalCall)
+		r.insert(i+1, call)
 	}
 }

@@ -25,6 +25,7 @@ var extendedQueries = []string{
 	"SELECT COUNT(DISTINCT `a`, `b`) OVER (),CORR(`a`, `b`) OVER (ORDER BY `a` NULLS LAST) FROM `t` HAVING `b` QUALIFY `a`",
 	"SELECT MAX(`a`) FILTER (WHERE EXISTS (SELECT MIN(`b`) FILTER (WHERE `c`) FROM `u` QUALIFY `d`)) FROM `t` QUALIFY `e`",
 	"SELECT * FROM (`t`) JOIN GENERATE_SERIES(`a`, `b`, INTERVAL 2 DAY) AS `s`(`n`)",
+	"SELECT * FROM READ_CSV(['a', CONCAT('b', 'c')], escape = '\"', types = {'it''s': 'INT', 'B': 'DATE'}) AS `f`(`a`, `b`)",
 	"SELECT * FROM (GENERATE_SERIES(1, 2) AS `s`) JOIN JSON_TABLE(`n`, '$[*]' COLUMNS (a int path '$.A')) AS `j`",
 	"SELECT * FROM ((`a` FULL OUTER JOIN `b` ON `c` OR `d`) FULL OUTER JOIN `e` USING (`f`)) LEFT JOIN `g` ON 1",
 	"SELECT 1 FROM `t` GROUP BY GROUPING SETS(ROW(`a`,`b`), (), ROLLUP(`a`), CUBE(`b`, ())) ORDER BY 1 DESC NULLS FIRST",
@@ -114,6 +115,7 @@ func TestStatementsAreNotDisguised(t *testing.T) {
 		"DROP PROCEDURE p": &DropRoutineStmt{}, "DROP TRIGGER g": &DropRoutineStmt{}, "ALTER FUNCTION f": &AlterRoutineStmt{},
 		"FLUSH HOSTS, STATUS": &FlushListStmt{}, "REFRESH MATERIALIZED VIEW v": &RefreshViewStmt{},
 		"INSERT INTO t VALUES (1) RETURNING a": &ReturningStmt{}, "CREATE PROCEDURE p() DO 1": &program.CreateStmt{},
+		"COPY t TO 'a.csv'": &CopyStmt{},
 	} {
 		visited := astutil.Rewrite[ast.Node](parseOrNil(text), nil, func(n ast.Node) ast.Node { return n })
 		require.IsType(t, want, visited, text)

@@ -47,7 +47,7 @@ func (p *Parser) Parse(text string) (stmt ast.StmtNode, err error) {
 			stmt, err = nil, fmt.Errorf("internal error in the SQL parser: %v", cause)
 		}
 	}()
-	p.Warnings = nil
+	p.Warnings, text = nil, syntax.Reveal(text, p.Mode)
 	if err := checkNesting(text, p.Mode); err != nil && !p.stored {
 		return nil, err
 	}
@@ -62,6 +62,11 @@ func (p *Parser) Parse(text string) (stmt ast.StmtNode, err error) {
 	stmt.SetText(nil, text)
 	if strings.Contains(text, "/*+") {
 		EachHint(stmt, decodeViewHint)
+	}
+	if !p.stored {
+		for _, warning := range syntax.JoinKindsAsAliases(plain, p.Mode) {
+			p.Warnings = append(p.Warnings, &sqlerr.Error{Code: mysql.ErrUnknown, Message: warning})
+		}
 	}
 	if p.Mode.HasNoBackslashEscapesMode() {
 		astutil.Each(stmt, disableLikeEscape)

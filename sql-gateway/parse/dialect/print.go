@@ -60,8 +60,11 @@ func printable(node ast.Node) ast.Node {
 			n.Left = fullJoinOperand{n.Left}
 		}
 	case *ast.TableSource:
-		if _, series := n.Source.(*Series); series && len(n.ColumnNames) > 0 {
-			return renamedSeries{n}
+		switch n.Source.(type) {
+		case *Series, *FileTable:
+			if len(n.ColumnNames) > 0 {
+				return renamedFunction{n}
+			}
 		}
 	case *ast.TableOptimizerHint:
 		if isViewHint(n.HintName.L) { // the parser prints O as the name, and chooses the form of the arguments by L
@@ -89,13 +92,16 @@ func (n fullJoinOperand) Restore(ctx *format.RestoreCtx) error {
 	return n.ResultSetNode.Restore(ctx)
 }
 
-// renamedSeries prints a Series with its column list, which the parser prints only for queries.
-type renamedSeries struct{ *ast.TableSource }
+// renamedFunction prints a table function with its column list, which the parser prints only for queries.
+type renamedFunction struct{ *ast.TableSource }
 
 // Restore implements ast.Node.
-func (n renamedSeries) Restore(ctx *format.RestoreCtx) error {
+func (n renamedFunction) Restore(ctx *format.RestoreCtx) error {
 	err := (&ast.TableSource{Source: n.Source, AsName: n.AsName}).Restore(ctx)
-	ctx.WritePlain("(" + sqlquote.Identifier(n.ColumnNames[0].O) + ")") // a series has one column
+	for i, name := range n.ColumnNames {
+		ctx.WritePlain(when(i == 0, "(") + when(i > 0, ", ") + sqlquote.Identifier(name.O))
+	}
+	ctx.WritePlain(")")
 	return err
 }
 

@@ -17,6 +17,8 @@ type CreateViewStmt struct {
 	Alters, Materialized, IfNotExists bool
 	// KeepsDefiner and KeepsSecurity are set for an ALTER VIEW without that clause, for which the parser reports a default.
 	KeepsDefiner, KeepsSecurity bool
+	// Settings are the system variables in MATERIALIZED (name = 'value', ...) VIEW.
+	Settings map[string]string
 	// CheckOption is "LOCAL", "CASCADED" or "".
 	CheckOption string
 }

@@ -14,6 +14,8 @@ type EventClauses struct {
 	RenameTo Name
 	// HasComment is true if there is a COMMENT clause. Its text is in Header.Traits.
 	HasComment bool
+	// Zone, if not empty, is the zone that the schedule follows in place of the session's. Only replication sets it.
+	Zone string
 }
 
 // eventUnits are the interval units of EVERY.

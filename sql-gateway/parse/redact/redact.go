@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
+	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -18,6 +19,10 @@ const secret = "<secret>"
 
 // Statement returns the text of a statement without credentials. It does not modify node, which is the text's syntax tree.
 func Statement(node ast.StmtNode, text string, mode mysql.SQLMode) string {
+	_, defines := node.(*program.CreateStmt)
+	if (defines || dialect.MayReadFiles(text)) && HasFileCredentials(text, mode) && readsFiles(text, mode) {
+		text = withoutFileCredentials(text, mode)
+	}
 	var shown ast.Node
 	switch n := node.(type) {
 	case *dialect.CreateUserStmt:
@@ -47,7 +52,7 @@ func Statement(node ast.StmtNode, text string, mode mysql.SQLMode) string {
 		}
 		return text
 	default:
-		if takesStorageURL(n) {
+		if takesStorageURL(n) || passesBucketKeys(n, text) {
 			return replaceStrings(text, mode, func(t syntax.Token) string { return hideStorageKeys(t, mode) })
 		}
 		return text
@@ -137,7 +142,7 @@ func withoutPassword(text string, mode mysql.SQLMode) string {
 // takesStorageURL reports whether a statement can contain an object store URL.
 func takesStorageURL(node ast.Node) bool {
 	switch n := node.(type) {
-	case *dialect.BackupStmt, *dialect.BackupScheduleStmt, *ast.ImportIntoStmt, *ast.LoadDataStmt:
+	case *dialect.BackupStmt, *dialect.BackupScheduleStmt, *dialect.CopyStmt, *ast.ImportIntoStmt, *ast.LoadDataStmt:
 		return true
 	case *ast.ExplainStmt:
 		return takesStorageURL(n.Stmt)

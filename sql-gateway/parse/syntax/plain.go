@@ -137,7 +137,7 @@ func CloseTiDBComments(text string, mode mysql.SQLMode) string {
 	for s := New(text, mode); ; {
 		switch t := s.Scan(); {
 		case t.Kind == End:
-			return text
+			return CloseHidden(text, mode)
 		case strings.HasPrefix(t.Text, "/*T!"):
 			text = text[:t.From] + "/* !" + text[t.From+len("/*T!"):]
 			s = New(text, mode) // the content is no longer SQL: a quote in it opens no string

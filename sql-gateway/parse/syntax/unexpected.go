@@ -28,6 +28,9 @@ func Unexpected(text string, at int, mode mysql.SQLMode) string {
 			detail += " (did you mean " + verb + "?)"
 		}
 	}
+	if advice := syntaxAdvice(text, at, mode); advice != "" {
+		detail += " (" + advice + ")"
+	}
 	return unexpected(text, at, token, detail)
 }
 

@@ -70,7 +70,7 @@ func (p *Path) SplitResidual(s *logical.Scan) (early, late []*scalar.Expr) {
 		delete(others, s.ColumnAt(schema.PhysicalID))
 	}
 	for _, c := range p.Residual(s.Conds) {
-		if s.LocksExclusively || c.Touches(others) || c.IsVolatile() || c.HasInlinedCall() {
+		if s.LocksExclusively && (s.Role.Target || p.Covering) || c.Touches(others) || c.IsVolatile() || c.HasInlinedCall() {
 			late = append(late, c)
 		} else {
 			early = append(early, c)

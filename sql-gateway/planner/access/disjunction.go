@@ -76,6 +76,38 @@ func (f *Finder) narrow(s *logical.Scan, p *Path, conds []*scalar.Expr, own scal
 	}
 }
 
+// narrowEnds cuts the ends of a locked range by the conditions on the next key column, as MySQL does. An end may be a frequent
+// value.
+//
+//	Scan[a <= 1 AND b < 2](t)  =>  IndexRangeScan[[-inf, 1), [1 -inf, 1 2)](t)
+func (f *Finder) narrowEnds(s *logical.Scan, p *Path, conds []*scalar.Expr, own scalar.ColumnSet) {
+	n := len(p.Parts)
+	if n == 0 || p.Parts[n-1].IsPoint() || p.union != nil || !f.Locks(s) {
+		return
+	}
+	keys := KeyColumns(s.Table, p.Index)
+	if n >= len(keys) || keyColumnOf(s, keys[n].Offset) == nil {
+		return
+	}
+	next, ok := p.restrict(keyColumnOf(s, keys[n].Offset), keys[n].Offset, conds, own)
+	if !ok || next.From == nil {
+		return
+	}
+	var ends []*scalar.Expr
+	for _, c := range p.Parts[n-1].Bounds {
+		info, compares := scalar.CmpOpOf(c.Sig)
+		strict := scalar.CmpLT
+		if info.Op == scalar.CmpGE {
+			strict = scalar.CmpGT
+		}
+		if compares && (info.Op == scalar.CmpLE || info.Op == scalar.CmpGE) {
+			atEnd := append([]*scalar.Expr{scalar.Recompare(c, scalar.CmpEQ, c.Args[0], c.Args[1])}, next.From...)
+			ends = append(ends, scalar.JoinOr([]*scalar.Expr{scalar.Recompare(c, strict, c.Args[0], c.Args[1]), scalar.JoinAnd(atEnd)}))
+		}
+	}
+	f.narrow(s, p, ends, own)
+}
+
 // ranges returns the union of the ranges of the branches.
 func (d *disjunction) ranges() (list []kvclient.KeyRange, exact bool) {
 	exact = true

@@ -42,8 +42,15 @@ func (f *Finder) countRows(p *Path, expected float64) (n float64, ok bool) {
 	if f.count == nil || f.Brief || expected < minDiveRows || !AllConst(p) || !slices.ContainsFunc(p.Parts, f.isGuess) {
 		return 0, false
 	}
+	most := int(math.Min(expected*diveFraction, maxDiveKeys))
+	n, ok = f.dive(p, maxDiveRanges, most)
+	return n, ok && !math.IsInf(n, 1)
+}
+
+// dive counts the rows of p, and returns +Inf if it stops at most. ok is false if p has too many ranges, or counting fails.
+func (f *Finder) dive(p *Path, rangesMax, most int) (n float64, ok bool) {
 	ranges, _ := p.Ranges()
-	if len(ranges) > maxDiveRanges {
+	if len(ranges) > rangesMax {
 		return 0, false
 	}
 	var name []byte
@@ -51,9 +58,10 @@ func (f *Finder) countRows(p *Path, expected float64) (n float64, ok bool) {
 		name = append(append(name, r.Start...), r.End...)
 	}
 	if n, ok = f.counts[string(name)]; !ok {
-		most := int(math.Min(expected*diveFraction, maxDiveKeys))
 		if found, ok := f.count(ranges, most); ok && found < most {
 			n = math.Max(float64(found), 1)
+		} else if ok {
+			n = math.Inf(1)
 		}
 		f.counts[string(name)] = n
 	}
@@ -62,11 +70,16 @@ func (f *Finder) countRows(p *Path, expected float64) (n float64, ok bool) {
 
 func (f *Finder) isGuess(part Part) bool { return f.IsGuess(part.Col, part.Restriction) }
 
-// countedShare lowers share, the estimated selectivity of a scan, to the lowest one that index dives find on its paths.
+// countedShare lowers share, the estimated selectivity of a scan, to the lowest one that index dives find on its paths. The counts
+// of a locking scan may also raise it.
 func (f *Finder) countedShare(s *logical.Scan, share float64) float64 {
 	rows, _ := f.TableRows(s.Table)
-	if rows*share < minCorrectedRows || s.Table.Virtual || !f.hasUnknownValues(s) {
+	if !f.countsLocked(s) && (rows*share < minCorrectedRows || s.Table.Virtual || !f.hasUnknownValues(s)) {
 		return share
+	}
+	guessed := f.countsLocked(s)
+	if guessed {
+		share = min(share, f.LockedRows(s)/rows) // an index merge counts its branches
 	}
 	for i := -1; i < len(s.Table.Indexes); i++ {
 		p := f.pathFor(s, nil, s.Conds)
@@ -76,8 +89,11 @@ func (f *Finder) countedShare(s *logical.Scan, share float64) float64 {
 			}
 			p = f.pathFor(s, s.Table.Indexes[i], s.Conds)
 		}
-		if p.counted {
-			share = math.Min(share, p.Share*f.Selectivity(f.Others(s, p)))
+		if !p.counted {
+			continue
+		}
+		if counted := p.Share * f.Selectivity(f.Others(s, p)); counted < share || guessed {
+			share, guessed = counted, false
 		}
 	}
 	return share

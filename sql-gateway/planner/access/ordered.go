@@ -76,7 +76,7 @@ func (f *Finder) OffsetPath(s *logical.Scan, by []logical.OrderItem, offset, cou
 	if best.Window() != nil { // the rows in a window are not estimated well enough to bet on meeting them early
 		costToBeat = 0
 	}
-	var found *Path
+	var ordered []*Path
 	for _, ix := range append([]*schema.Index{nil}, s.Table.Indexes...) {
 		if ix != nil && (ix.Clustered || !s.Hints.Allow(ix)) || ix == nil && len(s.Hints.Only) > 0 {
 			continue
@@ -97,11 +97,22 @@ func (f *Finder) OffsetPath(s *logical.Scan, by []logical.OrderItem, offset, cou
 		} else {
 			f.estimateLimitedScan(s, p, rows, count)
 		}
-		if p.Cost < costToBeat || must {
-			found, costToBeat = p, p.Cost
-		}
 		if must {
-			break
+			return p
+		}
+		ordered = append(ordered, p)
+	}
+	if f.Locks(s) && best.Window() == nil {
+		found, certain := f.firstLockedPath(s, ordered, best)
+		if !certain && f.Contest() {
+			return f.OffsetPath(s, by, offset, count, f.ChoosePath(s, true))
+		}
+		return found
+	}
+	var found *Path
+	for _, p := range ordered {
+		if p.Cost < costToBeat {
+			found, costToBeat = p, p.Cost
 		}
 	}
 	return found
@@ -144,12 +155,12 @@ func (f *Finder) estimateLimitedScan(s *logical.Scan, p *Path, rows, count float
 	all, margin := math.Max(rows*p.Share, 1), 1.0
 	if share := f.Selectivity(f.Others(s, p)); share < 1 {
 		if f.count != nil && p.Share > 0 { // a dive into another index may have found fewer rows
-			share = f.countedShare(s, p.Share*share) / p.Share
+			share = min(f.countedShare(s, p.Share*share)/p.Share, 1)
 		}
 		count /= math.Max(share, 1/all)
 		margin = orderedScanMargin
 	}
-	p.First = math.Min(count, all)
+	p.First, p.margin = math.Min(count, all), margin
 	if most := math.Min(count*margin, all); p.Index == nil {
 		p.Cost = f.ScanRows(s.Table, most)
 	} else {

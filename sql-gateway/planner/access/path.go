@@ -32,8 +32,10 @@ type Finder struct {
 	// below 2^63. LowHandles are the tables for which each execution has to verify that.
 	AssumesLowHandles bool
 	LowHandles        []*schema.Table
-	// LocksRanges is set if the statement locks the ranges that it scans.
-	LocksRanges bool
+	// LocksRanges is set if the statement locks the ranges that it scans, and LocksSources if that needs no locking clause.
+	LocksRanges, LocksSources bool
+	// Contested is set once the plan that locks least has turned out to depend on the values in the conditions; see locks.go.
+	Contested bool
 }
 
 // NewFinder makes one for a statement; ctx tells in which zone its times are.
@@ -60,7 +62,11 @@ type Path struct {
 	unique   bool    // at most one row for each combination of the parts' values
 	counted  bool    // Share was counted in the table
 	Limit    float64 // of an index join: the outer rows beyond which reading all is cheaper
+	// Separate is the number of outer rows whose locking lookups may run one after the other; 0: any. Further ones would read the
+	// same entries again and again, or lock more than one scan does.
+	Separate float64
 	First    float64 // the entries that are probably read, where only the first rows of an order are wanted; 0: all
+	margin   float64 // the safety factor on First
 	Offset   float64 // the rows at the start of the order that are skipped, see OffsetPath
 	Wanted   float64 // the rows after those
 	Loose    bool    // the stores seek from group to group, see LoosePath; First is the number of groups
@@ -118,10 +124,13 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 		return f.postingsPath(s)
 	}
 	best := f.pathFor(s, nil, s.Conds)
-	if s.Table.Virtual {
+	if s.Table.IsGenerated() {
 		return &Path{Table: s.Table, Share: 1}
 	}
 	rows, _ := f.TableRows(s.Table)
+	if s.Table.Files != nil {
+		return &Path{Table: s.Table, Share: 1, Cost: rows}
+	}
 	rows *= best.Pruning.Share()
 	best.Cost = f.ScanRows(s.Table, rows*best.Share)
 	bar := best.Cost
@@ -133,6 +142,7 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 	bar += best.longFilterCost(s)
 	scansAllRows := !best.IsRestricted() && best.Cost >= rows // and not a columnar replica
 	best.Cost, bar = best.Cost+f.lockCost(rows, best), bar+f.lockCost(rows, best)
+	paths := []*Path{best}
 	for _, ix := range s.Table.Indexes {
 		if ix.Clustered || !s.Hints.Allow(ix) {
 			continue
@@ -153,6 +163,17 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 		if one && !bestOne || one == bestOne && total < bar || s.Hints.Forces(ix) {
 			best, bar = p, total
 		}
+		paths = append(paths, p)
+	}
+	if !f.Locks(s) || len(s.Hints.Only) > 0 || f.isNarrowest(s, best, paths) {
+		return best
+	}
+	if i := slices.IndexFunc(paths, func(p *Path) bool { return p.IsRestricted() && f.isNarrowest(s, p, paths) }); i >= 0 &&
+		best.IsRestricted() && !paths[i].namesKeys() {
+		return paths[i]
+	}
+	if f.Contest() {
+		return f.ChoosePath(s, pruned)
 	}
 	return best
 }
@@ -161,22 +182,6 @@ func (f *Finder) ChoosePath(s *logical.Scan, pruned bool) *Path {
 func (p *Path) findsOneRow() bool {
 	isSeveral := func(part Part) bool { return !part.hasOneValue() }
 	return p.unique || p.union == nil && p.NamesRows() && !slices.ContainsFunc(p.Parts, isSeveral)
-}
-
-// lockedRowsMin is the least size that lockCost assumes of a table. A small one has as many gaps as others want to fill.
-const lockedRowsMin = 1000
-
-// lockCost is the cost to other transactions of the ranges that a path locks. A locked row counts like a lookup, so that an index
-// wins if it has at most about half of the table.
-func (f *Finder) lockCost(rows float64, p *Path) float64 {
-	if !f.LocksRanges {
-		return 0
-	}
-	share := p.Share
-	if p.IsRestricted() && rows < lockedRowsMin {
-		share /= 2 // its few rows may all have one value
-	}
-	return cost.IndexCost(max(rows, lockedRowsMin), false) * share
 }
 
 // postingsPath reads the one index of an inverted table.
@@ -209,7 +214,9 @@ func (f *Finder) pathFor(s *logical.Scan, ix *schema.Index, conds []*scalar.Expr
 		f.matchWindow(s, p, conds)
 		return p
 	}
-	f.matchKey(s, p, f.withGeneratedEquivalents(s, conds), scalar.SetOf(s.Cols))
+	conds, own := f.withGeneratedEquivalents(s, conds), scalar.SetOf(s.Cols)
+	f.matchKey(s, p, conds, own)
+	f.narrowEnds(s, p, conds, own)
 	have := map[int]bool{}
 	for _, part := range p.Parts {
 		if part.IsPoint() {
@@ -286,7 +293,8 @@ func (f *Finder) LookupPath(s *logical.Scan, conds []*scalar.Expr, outerRows flo
 	}
 	rows, _ := f.TableRows(s.Table)
 	full := f.ScanCost(s)
-	if full < expr.Threshold(f.ctx, smallTable, 1.0) && !s.Hints.Lookup {
+	insists := s.Hints.Lookup || f.Locks(s) && outerRows <= lockedLookupsMin*lookupHope
+	if full < expr.Threshold(f.ctx, smallTable, 1.0) && !insists {
 		return nil
 	}
 	var best *Path
@@ -302,9 +310,12 @@ func (f *Finder) LookupPath(s *logical.Scan, conds []*scalar.Expr, outerRows flo
 		if s.Hints.Lookup {
 			p.Limit = LookupRowsMax
 		}
-		if (outerRows <= p.Limit*lookupHope || s.Hints.Lookup) && (best == nil || p.Limit > best.Limit) {
+		if (outerRows <= p.Limit*lookupHope || insists) && (best == nil || p.Limit > best.Limit) {
 			best = p
 		}
+	}
+	if best != nil && f.Locks(s) && !s.Hints.Lookup {
+		return f.lockedLookup(s, best)
 	}
 	return best
 }
@@ -394,7 +405,12 @@ func (f *Finder) ScanCost(s *logical.Scan) float64 {
 	if c, ok := f.scanCosts[s]; ok {
 		return c
 	}
-	c := math.Max(f.ChoosePath(s, false).Cost, 1)
+	best := f.ChoosePath(s, false)
+	c := best.Cost
+	if f.Locks(s) {
+		_, c = f.narrowest(s, best)
+	}
+	c = math.Max(c, 1)
 	f.scanCosts[s] = c
 	return c
 }

@@ -28,6 +28,9 @@ func (f *Finder) rangeShare(s *logical.Scan, p *Path) float64 {
 		// Each OR alone may leave half of the table, although their intersection is small.
 		share = math.Min(share, math.Max(likely.span(key).Most+f.Changed(p.Table), 1)/math.Max(key.Rows(), 1))
 	}
+	if f.countsLocked(s) {
+		return min(f.countLocked(p, rows*share)/rows, 1)
+	}
 	if n, ok := f.countRows(likely, rows*share); ok {
 		p.counted = true
 		return n / rows

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/test_driver"
 
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -109,6 +110,7 @@ type Bound struct {
 	Fields  []logical.Field
 	Scalars []*logical.ScalarSubquery // in the order of evaluation
 	Hints   *logical.Hints
+	Changes bool // it finds the rows of a change, which may be one under EXPLAIN
 	Locks   bool // there are logical.Locks, or functions whose locks precede the snapshot
 	// SkipsLocked is set if one of them has SKIP LOCKED.
 	SkipsLocked bool
@@ -290,10 +292,13 @@ func Query(ctx *Context, stmt ast.ResultSetNode) (*Bound, error) {
 		if err != nil {
 			return nil, err
 		}
+		if ctx.NewView != nil {
+			ctx.NewView.BeyondMySQL = b.BeyondMySQL
+		}
 		countFoundRows(stmt, r.node)
 		b.callsLock = b.readsAndCallsLocker()
 		out, err := b.bound(r)
-		if err == nil && b.InMySQLMode() {
+		if err == nil && b.Has(compat.DeclaresResults) {
 			b.declareResult(r)
 		}
 		return out, err

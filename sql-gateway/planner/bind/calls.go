@@ -69,7 +69,7 @@ func (c *clause) checkEarlySubquery(sub ast.Node, r *rel, at position) error {
 	hasRows := c.where == "field list" && len(c.scope.sources) > 0
 	switch all := b.vars.find(); {
 	case all.writes != nil && usesOf(sub).readsFrom(all):
-		if scalar.ModeOf(b.ctx.Vars) == compat.MySQL {
+		if scalar.ModeOf(b.ctx.Vars).Has(compat.RefusesEarlySubqueries) {
 			return sqlerr.NotSupported("a subquery in the %s that reads a variable that the statement assigns outside of it", c.where)
 		}
 		b.warn(mysql.ErrUnknown, "A subquery reads a variable that the statement assigns outside of it, and may not see the "+

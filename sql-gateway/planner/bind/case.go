@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -84,7 +85,7 @@ func (c *clause) caseMatch(subject, when *scalar.Expr) (*scalar.Expr, error) {
 			return nil, err
 		}
 	}
-	if subject.Type.Tp == column.TypeYear && scalar.EvalOf(when.Type) <= scalar.EvalString && c.b.InMySQLMode() { // two digits are not a year here
+	if subject.Type.Tp == column.TypeYear && scalar.EvalOf(when.Type) <= scalar.EvalString && c.b.Has(compat.PlainYears) {
 		var err error
 		if subject, err = c.b.Cast(subject, scalar.PlainNumberType(subject.Type)); err != nil {
 			return nil, err
@@ -102,6 +103,7 @@ func (c *clause) collate(n *ast.SetCollationExpr) (*scalar.Expr, error) {
 	if !ok {
 		return nil, sqlerr.New(mysql.ErrUnknownCollation, n.Collate)
 	}
+	isStored := e.IsCol() && !e.Yields && scalar.EvalOf(e.Type) == scalar.EvalString // other text may have another set in MySQL
 	if e, err = c.b.As(c.b.MarkerAsText(e), scalar.EvalString); err != nil {
 		return nil, err
 	}
@@ -109,6 +111,7 @@ func (c *clause) collate(n *ast.SetCollationExpr) (*scalar.Expr, error) {
 	if scalar.IsBinaryString(e.Type) && charset != "binary" && !e.IsNull() {
 		return nil, sqlerr.New(mysql.ErrCollationCharsetMismatch, n.Collate, "binary")
 	}
+	c.b.BeyondMySQL = c.b.BeyondMySQL || isStored && e.Type.Charset != charset
 	ft := scalar.StringType(scalar.DisplayLen(e.Type), &tipb.FieldType{Collate: id, Charset: charset})
 	out := *e
 	if !e.IsConst() {

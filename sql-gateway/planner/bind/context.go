@@ -45,6 +45,8 @@ type Context struct {
 	WithoutAsOf error
 	// Stored: the rows of the query are stored and not shown. Quotients and averages keep all digits that were computed.
 	Stored bool
+	// Exported is set if the rows of the query are written to files, which have TIMESTAMPs as instants.
+	Exported bool
 	// StrictResult is set for a stored program's SELECT ... INTO that fails if its select list loses data; see strictResult.
 	StrictResult bool
 	// DeclaresColumns is set if the types of the result become those of a table's columns; see builder.anyValue.
@@ -71,6 +73,8 @@ type Context struct {
 	NewView *ViewNames
 	// Views, if not nil, knows the materialized views. Otherwise they are read like ordinary views.
 	Views Views
+	// Files is nil where the table functions that read files are refused.
+	Files Files
 	// Outline, if not nil, replaces the hints about indexes and joins.
 	Outline *schema.Outline
 	// Underestimate, if not nil, stopped the previous plan of the statement.

@@ -23,6 +23,8 @@ type cteScope struct {
 	// blocks.
 	recursive bool
 	working   *workingTable
+	// built is set once a reference has built the query.
+	built bool
 }
 
 func (s *cteScope) find(name string) *cteScope {

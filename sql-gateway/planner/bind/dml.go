@@ -218,6 +218,7 @@ func (d *dmlBuilder) change(s *source) (*DMLTable, error) {
 		return nil, err
 	}
 	d.first[s], s.scan.LocksExclusively = len(d.plan.Tables), d.b.ctx.RangeLocks
+	s.scan.Role.Target = true
 	t := DMLTable{Table: s.table, View: s.viewOf, First: len(d.out), Partitions: s.scan.Partitions}
 	for g := s.guard; g.Base != nil; g = g.Base {
 		if g.Table.View.CheckOption != "" {
@@ -500,14 +501,11 @@ func (d *dmlBuilder) target(t *ast.TableName) *source {
 	return nil
 }
 
-// ResolveChange resolves and authorizes the names of an INSERT, UPDATE or DELETE without planning it. The values of an INSERT are
-// resolved only when it runs.
+// ResolveChange resolves and authorizes the names of an INSERT, UPDATE or DELETE without planning it.
 func ResolveChange(ctx *Context, node ast.Node) (err error) {
 	switch stmt := node.(type) {
 	case *ast.InsertStmt:
-		if _, err = InsertTarget(ctx, stmt); err == nil && stmt.Select != nil {
-			_, _, err = InsertSource(ctx, stmt)
-		}
+		err = resolveInsert(ctx, stmt)
 	case *ast.UpdateStmt:
 		_, err = Update(ctx, stmt)
 	case *ast.DeleteStmt:

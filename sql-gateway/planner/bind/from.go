@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
@@ -63,6 +64,8 @@ func (b *builder) tableSource(ts *ast.TableSource, sc *scope) (logical.Node, []*
 		return b.jsonTable(s, ts.AsName.O, sc)
 	case *dialect.Series:
 		return b.series(s, ts, sc)
+	case *dialect.FileTable:
+		return b.fileTable(s, ts, sc)
 	case *ast.SelectStmt, *ast.SetOprStmt:
 		if ts.Lateral {
 			b.laterals++
@@ -125,6 +128,7 @@ func (b *builder) derived(r *rel, alias string, sc *scope) (logical.Node, []*nam
 		src.names = append(src.names, &name{
 			col: r.cols[i], table: src.alias, attr: attr, label: f.Name, tableLabel: alias,
 			origTable: f.OrigTable, origName: f.OrigName, origDB: f.DB, origin: f.Origin, buffered: r.isBuffered(),
+			declared: f.Declared,
 		})
 	}
 	return r.node, src.names, sc.addSource(src)
@@ -274,7 +278,7 @@ func (b *builder) view(guard *privilege.Guard, alias string, sc *scope) (logical
 		r = b.materializeVolatile(r, strings.ToLower(t.Name), sc)
 	}
 	merged := t.View.AlgorithmName() != "TEMPTABLE"
-	if !merged && b.InMySQLMode() {
+	if !merged && b.Has(compat.RoundsTemptables) {
 		forgetExact(r.cols)
 	}
 	node, names, err := b.derived(r, alias, sc)

@@ -103,7 +103,7 @@ func (b utcColumns) expose(n logical.Node, c *scalar.Column) *scalar.Column {
 	}
 	switch n := n.(type) {
 	case *logical.Scan:
-		if n.Table.Virtual {
+		if n.Table.IsGenerated() {
 			return nil
 		}
 		for i, have := range n.Cols {

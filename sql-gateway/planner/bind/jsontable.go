@@ -69,7 +69,12 @@ func (t *jsonTableBuilder) column(c dialect.JSONColumn) (*logical.JSONColumn, er
 	if c.Type != nil {
 		var err error
 		text := t.b.CollationOf(scalar.FromJSONTable).Type
-		if ft, err = schema.FieldTypeOf(c.Name, c.Type, text.Charset, schema.CollationName(text)); err != nil {
+		if set := c.Type.GetCharset(); set != "" {
+			if text, err = t.b.TextSettings().DefaultType(set); err != nil {
+				return nil, err
+			}
+		}
+		if ft, err = schema.FieldTypeOf(c.Name, c.Type, text.Charset, value.CollationName(text.Collate)); err != nil {
 			return nil, err
 		}
 		if column.IsGeometry(ft) {

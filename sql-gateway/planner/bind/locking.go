@@ -75,6 +75,11 @@ func (q *selectBuilder) lock(result logical.Node) error {
 	if err != nil {
 		return err
 	}
+	for _, s := range q.scope.sources {
+		if q.b.ctx.RangeLocks { // a view that OF omits is a source like a table
+			q.b.dropImplicitLocks(s.lockedScans())
+		}
+	}
 	return q.lockSources(sources, pendingLock{above: result, clause: q.lockInfo(), implicit: q.s.LockInfo == nil})
 }
 

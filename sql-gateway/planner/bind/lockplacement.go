@@ -1,7 +1,6 @@
 package bind
 
 import (
-	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -36,7 +35,7 @@ func (b *builder) placeLocks(r *rel) (found bool, err error) {
 		return false, nil
 	}
 	for s := range p.scans {
-		s.NonLocking = !p.locked[cmp.Or(s.EntriesOf, s)]
+		s.NonLocking = s.Locking().Clause == nil
 	}
 	return true, nil
 }
@@ -60,19 +59,14 @@ type lockPlacer struct {
 	// scans and shared are those that have been visited.
 	scans  map[*logical.Scan]bool
 	shared map[*logical.SharedQuery]bool
-	locked map[*logical.Scan]bool // the scans of all locks
 }
 
 func newLockPlacer(b *builder) *lockPlacer {
 	p := &lockPlacer{
 		b: b, above: map[logical.Node][]*pendingLock{}, scans: map[*logical.Scan]bool{}, shared: map[*logical.SharedQuery]bool{},
-		locked: map[*logical.Scan]bool{},
 	}
 	for _, l := range b.locks {
 		p.above[l.above] = append(p.above[l.above], l)
-		for _, s := range l.scans {
-			p.locked[s] = true
-		}
 	}
 	return p
 }
@@ -110,6 +104,9 @@ func (l *pendingLock) place(b *builder, n logical.Node) logical.Node {
 	lock := &logical.Lock{Child: n, Clause: l.clause, Count: math.MaxUint64, Implicit: l.implicit}
 	for _, s := range l.scans {
 		lock.Tables = append(lock.Tables, logical.LockedTable{Table: s.Table, Handle: b.handle(s)})
+		if old := s.Role.Clause; old == nil || logical.Skips(old) || locksRangesExclusively(l.clause) { // the strongest applies
+			s.Role.Clause = l.clause
+		}
 		s.LocksExclusively = s.LocksExclusively || b.ctx.RangeLocks && locksRangesExclusively(l.clause)
 	}
 	exposeColumns(n, lock.Needed())

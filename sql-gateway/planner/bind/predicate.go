@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -38,7 +39,7 @@ func (c *clause) between(n *ast.BetweenExpr) (*scalar.Expr, error) {
 func (b *builder) convertJSONBounds(operands []*scalar.Expr) (err error) {
 	isNumber := func(e *scalar.Expr) bool { return e.Type.Tp != column.TypeNull && scalar.IsNumeric(e.Type) }
 	for i, e := range operands {
-		if scalar.EvalOf(e.Type) != scalar.EvalJSON || !b.InMySQLMode() {
+		if scalar.EvalOf(e.Type) != scalar.EvalJSON || !b.Has(compat.ConvertsJSONBounds) {
 			continue
 		}
 		if slices.ContainsFunc(operands, isNumber) {

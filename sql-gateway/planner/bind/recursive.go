@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -8,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -67,7 +69,7 @@ func (b *builder) recursive(s *cteScope) (*rel, error) {
 		col := b.NewColumn(b.recursiveType(seedType(seed, i)), "")
 		col.Yields = c.Yields
 		rec.Out = append(rec.Out, col)
-		out.fields[i].Type = col.Type
+		out.fields[i].Type, out.fields[i].Declared = col.Type, b.declaredType(seedType(seed, i), seed.fields[i])
 	}
 	out.cols = rec.Out
 	if rec.Seed, err = b.castColumns(seed, rec.Out); err != nil {
@@ -112,6 +114,17 @@ func (b *builder) recursiveType(ft *tipb.FieldType) *tipb.FieldType {
 		return scalar.StringType(max(int(ft.Flen), maxRecursiveText), ft)
 	}
 	return scalar.Nullable(ft)
+}
+
+// declaredType returns the type that tables and views copy from a column, which is that of the seed, or nil for recursiveType.
+// Computed integers are BIGINT. Outside MySQL mode, copies keep the room for longer strings and decimals.
+func (b *builder) declaredType(ft *tipb.FieldType, f logical.Field) *tipb.FieldType {
+	isInteger := scalar.EvalOf(ft) == scalar.EvalInt
+	if ft.Tp == column.TypeNull || isInteger && ft.Tp == column.TypeLongLong && f.Declared == nil ||
+		!isInteger && !b.Has(compat.DeclaresSeeds) {
+		return nil
+	}
+	return scalar.Nullable(cmp.Or(f.Declared, ft))
 }
 
 // maxRecursiveText is the maximum length of a utf8mb4 VARCHAR.

@@ -66,6 +66,7 @@ func (c *clause) column(cn *ast.ColumnName) (*scalar.Expr, error) {
 		}
 	}
 	if unselected != nil {
+		c.b.BeyondMySQL = true
 		c.b.ctx.NewView.recordColumn(cn, c.scope, unselected)
 		return scalar.Ref(unselected.col), nil
 	}

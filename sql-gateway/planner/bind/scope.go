@@ -5,6 +5,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/internal/spelling"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
@@ -24,7 +25,8 @@ type name struct {
 	db, table, attr string // lower case; table is the alias
 	// What the client is told of the column.
 	label, tableLabel, origTable, origName, origDB string
-	origin                                         *schema.Table // that of origTable
+	origin                                         *schema.Table   // that of origTable
+	declared                                       *tipb.FieldType // see logical.Field
 	// merged: the column of a USING or NATURAL join that its twin stands for; found only when qualified.
 	merged bool
 	// hidden columns are not in stars. The row id is found by its name, others are not.

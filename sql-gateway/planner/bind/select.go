@@ -483,6 +483,7 @@ func (it *selectItem) field(e *scalar.Expr) logical.Field {
 	f := logical.Field{Name: it.label, Type: e.Type, Hex: e.Hex}
 	if n := it.name; n != nil {
 		f.OrigName, f.Table, f.OrigTable, f.DB, f.Origin = n.origName, n.tableLabel, n.origTable, n.origDB, n.origin
+		f.Declared = n.declared
 	}
 	return f
 }

@@ -48,20 +48,23 @@ func (b *builder) shareView(t *schema.Table, locked bool, build func() (*rel, er
 }
 
 // shareCTE builds the query of a common table expression, or refers to the one built before. All references must see the same
-// rows, so a volatile query is always shared. Others are shared where that saves work.
+// rows, so a volatile query is always shared. Others are shared where that saves work. The first reference to a
+// query of files keeps its own scan, into which conditions are pushed.
 func (b *builder) shareCTE(s *cteScope, build func() (*rel, error)) (*rel, error) {
 	if q := cmp.Or(b.shared[s], b.shared[s.cte]); q != nil {
 		return b.reference(q), nil
 	}
 	r, volatile, err := b.buildChecked(build)
-	switch {
+	repeats := s.built
+	switch s.built = true; {
 	case err != nil:
 		return nil, err
 	case volatile && !logical.ReadsWorking(r.node):
 		q := b.share(s, s.name, r) // by scope: a WITH clause that is bound twice defines two tables
 		q.Volatile, q.Outer = true, scalar.SortedColumns(logical.FreeColumns(r.node))
 		return b.reference(q), nil
-	case volatile || hasHint(s.cte.Query.Query, "merge") || !b.worthSharing(r.node):
+	case volatile || hasHint(s.cte.Query.Query, "merge"),
+		!b.worthSharing(r.node) && !(repeats && logical.ReadsSmallFiles(r.node, b.ctx.Vars) && b.canShare(r.node)):
 		return r, nil
 	}
 	return b.reference(b.share(s.cte, s.name, r)), nil
@@ -92,7 +95,7 @@ func (b *builder) buildChecked(build func() (*rel, error)) (r *rel, volatile boo
 // share registers a query as shared under key.
 func (b *builder) share(key any, name string, r *rel) *sharedRel {
 	forgetExact(r.cols)
-	q := &sharedRel{&logical.SharedQuery{Name: name, Node: r.node, Cols: r.cols}, r.fields}
+	q := &sharedRel{&logical.SharedQuery{Name: name, Node: r.node, Cols: r.cols, FileBytes: logical.FileBytes(r.node)}, r.fields}
 	b.shared[key] = q
 	return q
 }
@@ -112,8 +115,10 @@ func (b *builder) reference(q *sharedRel) *rel {
 }
 
 // worthSharing: what groups gives few rows for much work, and conditions from outside rarely go far into it.
-func (b *builder) worthSharing(n logical.Node) bool {
-	return b.sharing && b.recursions == 0 && !b.Acts && groups(n) && len(logical.FreeColumns(n)) == 0
+func (b *builder) worthSharing(n logical.Node) bool { return groups(n) && b.canShare(n) }
+
+func (b *builder) canShare(n logical.Node) bool {
+	return b.sharing && b.recursions == 0 && !b.Acts && len(logical.FreeColumns(n)) == 0
 }
 
 func groups(n logical.Node) bool {

@@ -1,15 +1,19 @@
 package bind
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
+	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // StoredFuncs resolves the stored functions that a session may call. The Vars of a Context may implement it.
@@ -22,6 +26,19 @@ type StoredFuncs interface {
 	// EnterFunction calls bind with a function's program and SQL mode (dag.Mode bits). Until bind returns, the Vars have the
 	// function's database, collation and privileges. It fails if the function is already entered.
 	EnterFunction(full string, bind func(p *program.Program, mode uint64) error) error
+}
+
+// withAdvice adds Scree's form to the error of a call that has found no function, if another system has one of that name.
+func withAdvice(err error, n *ast.FuncCallExpr) error {
+	advice, code := syntax.FunctionAdvice(n.FnName.L), errorCode(err)
+	if advice == "" || n.Schema.L != "" || !IsNoSuchFunction(err) && code != mysql.ErrProcaccessDenied {
+		return err
+	}
+	message := err.Error()
+	if sql, ok := errors.AsType[*mysql.SQLError](err); ok {
+		message = sql.Message
+	}
+	return &sqlerr.Error{Code: code, Message: message + "; " + advice}
 }
 
 // storedCall builds a call of a stored function. It returns the error unknown if the session does not implement StoredFuncs.
@@ -39,7 +56,7 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 	full, returns, err := funcs.StoredFunc(n.Schema.O, n.FnName.O)
 	restore()
 	if err != nil {
-		return nil, err
+		return nil, withAdvice(err, n)
 	}
 	if c.b.ctx.NewView != nil { // a view is being defined; qualify the name, as it is read under other current databases
 		db, _, _ := strings.Cut(full, ".")

@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -152,4 +153,49 @@ func replaceScan(node logical.Node, filtered bool, replace func(*logical.Scan) l
 	}
 	*input = replaceScan(*input, filtered, replace)
 	return node
+}
+
+// resolveInsert is ResolveChange for an INSERT.
+func resolveInsert(ctx *Context, stmt *ast.InsertStmt) error {
+	t, err := InsertTarget(ctx, stmt)
+	if err != nil {
+		return err
+	}
+	if stmt.Select != nil {
+		_, _, err = InsertSource(ctx, stmt)
+		return err
+	}
+	resolve := func(x ast.ExprNode, withNew bool) error {
+		if _, isDefault := x.(*ast.DefaultExpr); isDefault || !astutil.Contains(x, isName) {
+			return nil
+		}
+		fields, values := t.Fields(withNew)
+		_, _, err := RowQuery(ctx, x, fields, values)
+		return err
+	}
+	for i, row := range stmt.Lists {
+		if len(row) != len(t.Columns) && len(row)+len(stmt.Columns) > 0 {
+			return sqlerr.New(mysql.ErrWrongValueCountOnRow, i+1)
+		}
+		for _, x := range row {
+			if err := resolve(x, false); err != nil {
+				return err
+			}
+		}
+	}
+	for _, a := range stmt.OnDuplicate {
+		if err := resolve(a.Expr, true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isName reports whether n names a column or a table.
+func isName(n ast.Node) bool {
+	switch n.(type) {
+	case *ast.ColumnName, *ast.TableName:
+		return true
+	}
+	return false
 }

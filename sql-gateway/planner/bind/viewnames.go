@@ -12,6 +12,9 @@ import (
 // ViewNames records what the names in the query of a new view resolve to. The view is stored as text, and bound again at each use.
 // Pin makes that text explicit, so that a column that a table gains later changes no name's meaning.
 type ViewNames struct {
+	// BeyondMySQL is scalar.Builder.BeyondMySQL.
+	BeyondMySQL bool
+
 	stars   map[*ast.WildCardField][]*ast.ColumnName
 	columns map[*ast.ColumnName]*ast.ColumnName // the qualifiers of unqualified names
 	natural map[*ast.Join][]*ast.ColumnName     // the common columns

@@ -66,9 +66,13 @@ func errorCode(err error) uint16 {
 	return 0
 }
 
-// CheckViewQuery refuses parameter markers, which would take the values of the statements that read the view.
+// CheckViewQuery refuses parameter markers, which would take the values of the statements that read the view. So would
+// variables in the arguments of a table function, and a reader would then choose the files that the definer's privileges open.
 func CheckViewQuery(query ast.Node) error {
-	if astutil.Contains(query, func(*test_driver.ParamMarkerExpr) bool { return true }) {
+	hasVariable := func(call *dialect.FileTable) bool {
+		return astutil.Contains(call, func(*ast.VariableExpr) bool { return true })
+	}
+	if astutil.Contains(query, func(*test_driver.ParamMarkerExpr) bool { return true }) || astutil.Contains(query, hasVariable) {
 		return sqlerr.New(mysql.ErrViewSelectVariable)
 	}
 	return nil

@@ -21,7 +21,7 @@ func (b *builder) inWrittenOrder(n logical.Node, conds []*scalar.Expr) []*scalar
 	if !b.Acts || !slices.ContainsFunc(conds, assignsVariable) {
 		return conds
 	}
-	if scalar.ModeOf(b.ctx.Vars) != compat.MySQL {
+	if !scalar.ModeOf(b.ctx.Vars).Has(compat.AssignsInOrder) {
 		return conds
 	}
 	scans, _ := sourceScans(n, true)

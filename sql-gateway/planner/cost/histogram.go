@@ -29,7 +29,7 @@ func (est *Estimator) histogramOf(col *scalar.Column) *columnValues {
 	}
 	values, c := est.valuesOf(from.table), from.table.Columns[from.offset]
 	v := values.Column(c.ID)
-	if v == nil {
+	if v == nil || from.table.Files != nil && len(v.Buckets) == 0 {
 		return nil
 	}
 	w := &columnValues{Column: v, form: keyrange.Form{Type: c.Type}, seen: float64(values.Rows), now: est.statsOf(from.table)}

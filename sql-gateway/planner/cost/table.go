@@ -23,7 +23,9 @@ type tableColumn struct {
 func (est *Estimator) statsOf(t *schema.Table) *catalog.TableStats {
 	st, ok := est.tables[t.ID]
 	if !ok {
-		if found, known := est.schema.Stats(t.ID); known {
+		if t.Files != nil {
+			st = &catalog.TableStats{Rows: t.Files.Statistics.Rows, Values: t.Files.Statistics}
+		} else if found, known := est.schema.Stats(t.ID); known {
 			st = &found
 		}
 		est.tables[t.ID] = st
@@ -51,7 +53,7 @@ func (est *Estimator) analyzed(c *scalar.Column) bool {
 
 // TableRows returns the estimated number of rows of t. known is false if that is a default.
 func (est *Estimator) TableRows(t *schema.Table) (rows float64, known bool) {
-	if t.Virtual {
+	if t.IsGenerated() {
 		return 100, false
 	}
 	if st := est.statsOf(t); st != nil {
@@ -77,7 +79,7 @@ func (est *Estimator) ColumnNDV(t *schema.Table, off int) float64 {
 	if CoversUnique(t, map[int]bool{off: true}) {
 		return rows
 	}
-	if t.Virtual {
+	if t.IsGenerated() {
 		return 0
 	}
 	if c := est.valuesOf(t).Column(t.Columns[off].ID); c != nil {
@@ -116,7 +118,7 @@ func (est *Estimator) Base(s *logical.Scan) *Estimate {
 	rows, _ := est.TableRows(s.Table)
 	e := &Estimate{Rows: rows, Ndv: map[*scalar.Column]float64{}, of: est}
 	for i, c := range s.Cols {
-		if s.Offsets[i] >= 0 && !s.Table.Virtual {
+		if s.Offsets[i] >= 0 && !s.Table.IsGenerated() {
 			est.columns[c] = tableColumn{s.Table, s.Offsets[i]}
 		}
 		if n := est.ColumnNDV(s.Table, s.Offsets[i]); n > 0 {

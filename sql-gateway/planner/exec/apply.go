@@ -35,6 +35,7 @@ type applyOp struct {
 	held int64 // the bytes of memo
 	// fetched holds the rows that were read ahead, by the same keys as memo.
 	fetched map[string]*fetchedRows
+	alone   int // the runs that have read for themselves in order to lock less
 
 	input            executor.Batch
 	next, fetchedEnd int             // the first row of input that has not run, and that was not read ahead
@@ -216,7 +217,7 @@ func (a *applyOp) run(binds outerValues, fetched *fetchedRows) (applyResult, err
 		rows = fetched.rows[:min(len(fetched.rows), limit)]
 	} else {
 		o := a.o.with(binds)
-		o.fetched = fetched
+		o.fetched, o.takesAll = fetched, false
 		rows, err = o.run(a.p.Right, limit)
 	}
 	if err == nil && n.Single && len(rows) > 1 {

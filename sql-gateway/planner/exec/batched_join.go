@@ -28,14 +28,15 @@ type batchedJoinOp struct {
 	next  executor.Batch    // the outer batch that is being split into parts
 	at    int               // the first unused row of next
 	size  int               // the number of rows in the next part
-	held  int64             // the bytes of the current part, charged to the query
+	pace  pace
+	held  int64 // the bytes of the current part, charged to the query
 }
 
 const maxPartRows = 1 << 16 // rows
 
 func (o *opener) batchedJoin(p *physical.BatchedJoin) (executor.Operator, error) {
 	outer, err := o.open(p.Outer)
-	return &batchedJoinOp{o: o, p: p, outer: outer, size: int(p.Part.Rows)}, err
+	return &batchedJoinOp{o: o, p: p, outer: outer, size: int(p.Part.Rows), pace: o.paceOf(p)}, err
 }
 
 func (j *batchedJoinOp) Fields() []*tipb.FieldType { return j.p.Types() }
@@ -84,11 +85,13 @@ func (j *batchedJoinOp) beginPart(ctx context.Context) error {
 	}
 	sub := *j.o
 	sub.setPart(j.p.Part, rows)
+	single := len(rows) == 1 && rows[0].Rows == 1
+	sub.takesAll = sub.takesAll || !single
 	join, err := sub.open(j.p.Joined)
 	if err != nil {
 		return err
 	}
-	if j.join = j.o.budget.meter(join, cost.BuildCost); len(j.p.By) > 0 {
+	if j.join = j.o.budget.meter(join, cost.BuildCost); len(j.p.By) > 0 && !single {
 		j.join, err = sub.sorted(j.p, j.join, j.p.By, j.p.Cols)
 	}
 	return err
@@ -96,6 +99,12 @@ func (j *batchedJoinOp) beginPart(ctx context.Context) error {
 
 // readPart returns the outer rows of the next part, or io.EOF if there are none.
 func (j *batchedJoinOp) readPart(ctx context.Context) (rows []executor.Batch, err error) {
+	if j.pace.applies() && float64(j.pace.taken) >= j.p.SeparateRows() {
+		j.size, j.pace = min(4*j.pace.taken, maxPartRows), pace{}
+	}
+	if j.pace.applies() {
+		j.size = j.pace.next(maxPartRows)
+	}
 	for left := j.size; left > 0; {
 		if j.at >= j.next.Len() {
 			b, err := j.outer.Next(ctx)

@@ -35,6 +35,10 @@ func (a *applyOp) prefetch(ctx context.Context, b executor.Batch, from int) (end
 	if batch == nil || !ok || b.Len()-from < 2 {
 		return b.Len(), nil
 	}
+	if a.alone < rowByRowMax && a.o.locksAny(batch.Rows) {
+		a.alone++
+		return from + 1, nil
+	}
 	end = min(b.Len(), from+max(expr.Threshold(a.o.env.Expr, physical.MaxBatchedRows, 8)/int(batch.First.Count), 2))
 	byRun, byPrefix := map[string]*fetchedRows{}, map[string]*fetchedRows{}
 	var ranges []kvclient.KeyRange

@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/files/filescan"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 )
@@ -43,6 +44,11 @@ type ReaderStats struct {
 	Detail string
 	// Shares are what each store did, if the stores exchange rows.
 	Shares distsql.Shares
+	// Files counts the work of a scan of files, and InGateway the parts of it that the gateway has read.
+	Files     filescan.Counters
+	InGateway int
+	// Failure is that of distsql.Stats.
+	Failure string
 	// Spilled counts the bytes that the reader itself writes to temporary files in the gateway.
 	Spilled atomic.Int64
 }
@@ -208,6 +214,14 @@ type site struct {
 	at     int
 }
 
+// task returns the column of EXPLAIN that says where the operator runs.
+func (s *site) task() string {
+	if s.reader.IsLocal() {
+		return "root"
+	}
+	return copTask
+}
+
 func (x *explainer) node(p physical.Node, indent, branch, task string, where *site) {
 	var e physical.Explain
 	if x.shape {
@@ -238,7 +252,7 @@ func (x *explainer) node(p physical.Node, indent, branch, task string, where *si
 			b = "└─"
 		}
 		if at := pushedSite(p, k, where); at != nil {
-			x.node(k, indent, b, copTask, at)
+			x.node(k, indent, b, at.task(), at)
 		} else {
 			x.node(k, indent, b, "root", nil)
 		}
@@ -410,6 +424,12 @@ func (x *explainer) execution(p physical.Node, where *site) string {
 		if sum.FromColumns+sum.Skipped+sum.FromDeltas > 0 {
 			info += fmt.Sprintf(", columns:{rows:%d, skipped:%d}, delta:{rows:%d}, row_store:{rows:%d}",
 				sum.FromColumns, sum.Skipped, sum.FromDeltas, sum.FromRows)
+		}
+		if r := x.stats.readers[where.reader]; r != nil && where.at == 0 && where.reader.Files() != nil {
+			info += fmt.Sprintf(", %s, parts:{stores:%d, gateway:%d}", r.Files.Load(), r.Tasks, r.InGateway)
+			if r.Failure != "" {
+				info += fmt.Sprintf(", repeated:%q", r.Failure)
+			}
 		}
 		return info + x.stats.readers[where.reader].perStoreText(where.at)
 	}

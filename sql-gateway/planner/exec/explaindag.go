@@ -100,6 +100,8 @@ func (o *opener) documents(r *physical.Reader, amend func(*dagjson.Document)) (t
 		lacks = "a value from a subquery or an outer row"
 	case len(r.Joins()) > 0:
 		lacks = "the rows of the other side of a join"
+	case r.Files() != nil:
+		lacks = "the rows of files"
 	case schema.IsTemporary(req.Table.ID):
 		lacks = "the rows of a temporary table"
 	}

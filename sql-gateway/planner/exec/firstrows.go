@@ -131,13 +131,16 @@ func (m *meteredOp) Next(ctx context.Context) (executor.Batch, error) {
 	return b, err
 }
 
-// orderedAggregation returns each group of p as soon as the next one begins.
+// orderedAggregation returns each group of p as soon as it is complete.
 func (o *opener) orderedAggregation(p *physical.Aggregate, child *tipb.Executor) (*tipb.Executor, error) {
 	groups, err := o.groups(p)
 	if err != nil {
 		return nil, err
 	}
 	return o.over(p, child, func(in executor.Operator, env *executor.Env) (executor.Operator, error) {
+		if p.Unordered {
+			return executor.NewStreamDistinct(groups, in, env)
+		}
 		return executor.NewOrderedAggregation(groups, in, env)
 	}), nil
 }

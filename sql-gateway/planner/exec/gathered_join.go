@@ -55,7 +55,7 @@ func (g *gatheredJoin) openOuter(side physical.Node) error {
 
 // usedOf returns the offsets of the columns of a side that the join or its consumer uses, or nil for all.
 func (g *gatheredJoin) usedOf(side physical.Node) []uint32 {
-	if _, isJoin := side.(*physical.Join); !isJoin || g.used == nil {
+	if _, isJoin := side.(*physical.Join); !isJoin || g.used == nil || g.p.Lookup != nil && g.p.Lookup.FirstMatch != nil {
 		return nil
 	}
 	used := scalar.ColumnSet{}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -13,8 +14,10 @@ import (
 type RowLock struct {
 	// OneByOne means that each row is locked and returned before the next one is read from the input.
 	OneByOne bool
-	Tables   []LockedTable
-	Clause   *ast.SelectLockInfo
+	// InBatches means the same for each batch of the input.
+	InBatches bool
+	Tables    []LockedTable
+	Clause    *ast.SelectLockInfo
 	// Count is the number of rows after which a SKIP LOCKED read stops. A joined row counts only if all of its table rows can be
 	// locked.
 	Count uint64
@@ -25,19 +28,19 @@ type LockedTable struct {
 	Table *schema.Table
 	// Handle lists the positions of the handle columns in the input; see logical.LockedTable.
 	Handle []int
+	// Covered is set if a shared search reads only a secondary index of the table.
+	Covered bool
 }
 
 // RangeLocker is a Runtime that may lock the key ranges that it reads.
 type RangeLocker interface {
-	// BeforeLock is called before the input of a lock is opened.
-	BeforeLock(l *RowLock)
-	// LocksRanges reports whether all that is read of a table gets locked, so that reading ahead would block other transactions.
-	LocksRanges(t *schema.Table) bool
+	// LocksRanges reports whether all that is read of a table in a role gets locked, so that reading ahead would block others.
+	LocksRanges(t *schema.Table, role logical.Role) bool
 }
 
-func (o *opener) locksRanges(t *schema.Table) bool {
+func (o *opener) locksRanges(s *physical.Scan) bool {
 	locker, ok := o.rt.(RangeLocker)
-	return ok && locker.LocksRanges(t)
+	return ok && locker.LocksRanges(s.Path.Table, s.Scan.Locking())
 }
 
 func (o *opener) lock(p *physical.Lock) (executor.Operator, error) {
@@ -45,15 +48,13 @@ func (o *opener) lock(p *physical.Lock) (executor.Operator, error) {
 	l := &RowLock{Clause: p.Node.Clause, Count: p.Node.Count}
 	step := o.interleavedStep()
 	l.OneByOne = p.Node.Expected > 0 || step != nil && step == firstStep(p)
-	for _, t := range p.Node.Tables {
+	l.InBatches = !l.OneByOne && o.paceOf(p).applies()
+	for i, t := range p.Node.Tables {
 		handle := make([]int, len(t.Handle))
-		for i, c := range t.Handle {
-			handle[i] = at[c]
+		for k, c := range t.Handle {
+			handle[k] = at[c]
 		}
-		l.Tables = append(l.Tables, LockedTable{t.Table, handle})
-	}
-	if locker, ok := o.rt.(RangeLocker); ok {
-		locker.BeforeLock(l)
+		l.Tables = append(l.Tables, LockedTable{t.Table, handle, p.Covered[i]})
 	}
 	rows, err := o.open(p.Child)
 	if err != nil {

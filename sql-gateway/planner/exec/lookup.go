@@ -42,7 +42,7 @@ type lookupOp struct {
 	places []int // of the handle in the index reader's columns
 	rows   executor.Operator
 	batch  int
-	paced  bool // batches begin with one row and grow slowly
+	pace   pace
 	done   bool
 	pend   executor.Batch // index rows not yet taken
 	at     int
@@ -58,10 +58,8 @@ func (o *opener) lookup(p *physical.Lookup, ranges []kvclient.KeyRange) (*lookup
 	}
 	if first := p.Index.Scan.Path.First; first > 0 {
 		l.batch = int(min(max(first, lookupBatchFirst), float64(l.batch)))
-		if l.paced = o.locksRanges(p.Table.Scan.Path.Table) && p.Limit == nil; l.paced {
-			l.batch = 1
-		}
 	}
+	l.pace = o.paceOf(p)
 	offsets := scalar.OffsetsOf(p.Index.Cols)
 	for _, c := range p.Handle {
 		l.places = append(l.places, offsets[c])
@@ -89,7 +87,11 @@ func (o *opener) entries(p *physical.Lookup, ranges []kvclient.KeyRange) (execut
 	}
 	var list []executor.Operator
 	for _, r := range p.Merged {
-		op, err := o.read(r, nil)
+		var own []kvclient.KeyRange
+		if ranges != nil {
+			own = append([]kvclient.KeyRange{}, access.Intersect(ranges, o.bindPath(r.Scan.Path).AllRanges())...)
+		}
+		op, err := o.read(r, own)
 		if err != nil {
 			for _, open := range list {
 				err = errors.Join(err, open.Close())
@@ -103,7 +105,7 @@ func (o *opener) entries(p *physical.Lookup, ranges []kvclient.KeyRange) (execut
 
 // lookAhead reads index entries before any row, and reports whether there are at most so many.
 func (l *lookupOp) lookAhead(ctx context.Context, most int) (few bool, err error) {
-	if most == math.MaxInt32 { // a hint says so
+	if most == math.MaxInt32 || l.pace.applies() { // a hint says so, or the entries would be locked
 		return true, nil
 	}
 	ahead := &gatheredOp{Operator: l.index}
@@ -176,6 +178,9 @@ func (l *lookupOp) records(keys [][]byte) (executor.Operator, error) {
 
 // keys are those of the records that the next batch of index rows leads to.
 func (l *lookupOp) keys(ctx context.Context) ([][]byte, error) {
+	if l.pace.applies() {
+		l.batch = l.pace.next(lookupBatchMax)
+	}
 	var out [][]byte
 	for len(out) < l.batch {
 		if l.at >= l.pend.Len() {
@@ -204,11 +209,7 @@ func (l *lookupOp) keys(ctx context.Context) ([][]byte, error) {
 			out = append(out, h)
 		}
 	}
-	growth := 3 * l.batch
-	if l.paced {
-		growth = (l.batch + 1) / 2
-	}
-	l.batch = min(l.batch+growth, lookupBatchMax)
+	l.batch = min(4*l.batch, lookupBatchMax)
 	return out, nil
 }
 
@@ -401,6 +402,11 @@ func (l *lookupJoinOp) start(ctx context.Context) error {
 		return err
 	}
 	sub := l.o.forTree()
+	if side := l.p.Lookup; all && side.FirstMatch != nil && l.rows <= min(rowByRowMax, side.FirstMatchRows) &&
+		l.o.locksAny(side.Inner) {
+		return l.openFirstMatch(sub)
+	}
+	sub.takesAll = sub.takesAll || l.rows > 1 // the gateway would scan the ranges of the keys one by one
 	var inner *tipb.Executor
 	if all {
 		inner, err = l.lookedUp(ctx, sub)
@@ -426,6 +432,18 @@ func (l *lookupJoinOp) start(ctx context.Context) error {
 		return l.openShared(t, sub, l.p.Outer(), inner)
 	}
 	return l.open(sub, l.p.Outer(), inner)
+}
+
+// openFirstMatch runs the inner side for each of the gathered rows.
+func (l *lookupJoinOp) openFirstMatch(sub *opener) error {
+	sub.takesAll = false
+	sub.setPart(l.p.Lookup.Outer, l.batches)
+	join, err := sub.open(l.p.Lookup.FirstMatch)
+	if err != nil {
+		return err
+	}
+	l.join = join
+	return l.outer.Close()
 }
 
 // whole reads all of the inner side, but for what filters by the outer keys drop. all tells that the outer rows have been gathered.
@@ -541,6 +559,9 @@ func (g *gatheredOp) Next(ctx context.Context) (executor.Batch, error) {
 
 // ranges turns the keys of the outer rows to ranges of the inner side.
 func (l *lookupJoinOp) ranges() ([]kvclient.KeyRange, error) {
+	if l.p.Lookup.RangePaths != nil {
+		return l.rangesOfRows(), nil
+	}
 	path := l.o.bindPath(l.p.Lookup.Path)
 	keys, err := l.newKeyMaker(path)
 	if err != nil {
@@ -555,10 +576,7 @@ func (l *lookupJoinOp) ranges() ([]kvclient.KeyRange, error) {
 		for i := range b.Rows {
 			own, ok := keys.keys(i)
 			if !ok || len(list) > l.rows+keyrange.PointsMax {
-				whole := *path
-				whole.Parts = nil
-				all, _ := whole.Ranges()
-				return all, nil
+				return path.AllRanges(), nil
 			}
 			for _, key := range own {
 				if !seen[string(key)] {

@@ -66,7 +66,9 @@ type opener struct {
 	budget *budget
 	// noExchange runs stages in the gateway, after an exchange above them has failed.
 	noExchange bool
-	asRead     bool // rows leave the plan in the order in which that reader gives them
+	// takesAll is set below an operator that reads a paced node to its end after all.
+	takesAll bool
+	asRead   bool // rows leave the plan in the order in which that reader gives them
 }
 
 // Open builds the operators of a plan. Scalar subqueries run here. If the Runtime's Env collects statistics, ExplainRows

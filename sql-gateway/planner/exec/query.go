@@ -61,6 +61,8 @@ type Query struct {
 	Restartable bool
 	// LowHandles are tables that must have no handle of 2^63 or more. Otherwise Fallback runs.
 	LowHandles []*schema.Table
+	// Contested is set if another plan may lock less for other values of the parameters.
+	Contested bool
 	// KeepsKeyOrder is set for the query of a change, whose result can depend on the order of its rows: by unique keys, LIMIT,
 	// triggers or AUTO_INCREMENT. If the rows of a scan pass straight through the plan, its regions are read in key order.
 	KeepsKeyOrder bool
@@ -85,7 +87,8 @@ func (q *Query) Plans() []physical.Node {
 // IsOneDAG reports whether the query's result is exactly the rows of one DAG request, concatenated over its regions.
 func (q *Query) IsOneDAG() bool {
 	r, ok := q.Root.(*physical.Reader)
-	return ok && len(q.Plans()) == 1 && len(r.Joins()) == 0 && r.Exchanges() == nil && !r.ReadsHalves() && q.LowHandles == nil
+	return ok && len(q.Plans()) == 1 && len(r.Joins()) == 0 && r.Exchanges() == nil && !r.ReadsHalves() && q.LowHandles == nil &&
+		r.Files() == nil
 }
 
 // Bind turns a copy of a cached query into the query of an execution with other values of the ? markers. It stores the values of
@@ -148,6 +151,15 @@ func (q *Query) Entries() (of *schema.Table, keys [][]byte) {
 	}
 	keys, _ = (&opener{query: q}).bindPath(l.Index.Scan.Path).EntryKeys()
 	return l.Table.Scan.Path.Table, keys
+}
+
+// Role returns the role of the table that a query with Records or Entries reads.
+func (q *Query) Role() logical.Role {
+	p := q.reads()
+	if l, ok := p.(*physical.Lookup); ok {
+		p = l.Table
+	}
+	return p.(*physical.Reader).Scan.Scan.Locking()
 }
 
 // TakesKeyOrder reports whether a query that reads the records of Records may give them in that order, which is ascending.
@@ -246,7 +258,8 @@ type ReadRequest struct {
 	Joined bool
 	// LookedUp is set if the ranges are the records that the entries of an index have led to.
 	LookedUp bool
-	// NonLocking is that of logical.Scan.
+	// Role and NonLocking are those of logical.Scan.
+	Role       logical.Role
 	NonLocking bool
 	// Stats, when not nil, is to be filled for EXPLAIN ANALYZE.
 	Stats *ReaderStats

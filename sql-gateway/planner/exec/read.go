@@ -17,7 +17,7 @@ import (
 
 // read asks the session for a reader's rows; ranges nil means those of its path.
 func (o *opener) read(p *physical.Reader, ranges []kvclient.KeyRange) (executor.Operator, error) {
-	if ranges == nil && p.Grows() {
+	if ranges == nil && p.Grows() && !o.paceOf(p).applies() {
 		return o.readGrowing(p)
 	}
 	if ranges == nil && p.Boundary != nil {
@@ -97,10 +97,17 @@ func (o *opener) request(p *physical.Reader, plan physical.Node, cols []*scalar.
 	req := &ReadRequest{
 		Table: path.Table, Index: path.Index, Ranges: ranges, Alone: o.breadth == oneRead, Joined: o.breadth == severalTables,
 		Stats: o.stats.reader(p), Rows: plan.Basics().Rows, Scanned: scannedRows(p.Scan, plan),
-		LookedUp: p.IsLookedUp(), Warn: o.warn, StopsEarly: path.First > 0 || endsInLimit(plan), NonLocking: p.Scan.Scan.NonLocking,
+		LookedUp: p.IsLookedUp(), Warn: o.warn, StopsEarly: path.First > 0 || endsInLimit(plan),
+		Role: p.Scan.Scan.Locking(), NonLocking: p.Scan.Scan.NonLocking,
 	}
 	if exact {
 		req.Records, _ = path.Records()
+	}
+	if needed := float64(o.paceOf(p).needed); needed > 0 {
+		req.StopsEarly, req.Scanned = true, min(req.Scanned, needed*p.Scan.Rows/max(p.Rows, 1))
+		if 2*float64(len(req.Records)) > 3*needed { // they would be read at once
+			req.Records = nil
+		}
 	}
 	req.KeepOrder = p.Scan.InKeyOrder || o.asRead && o.query.KeepsKeyOrder
 	if p.Order != nil {

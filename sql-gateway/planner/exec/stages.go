@@ -87,7 +87,9 @@ func (o *opener) describeStage(p *physical.Reader, opts *distsql.ExchangeOptions
 	}
 	for _, x := range p.Exchanges() {
 		opts.Rows = max(opts.Rows, x.Rows)
-		if x.Reader.Exchanges() == nil {
+		if x.Reader.Files() != nil {
+			opts.Needs, opts.AllStores = append(opts.Needs, feature.FileScans), true
+		} else if x.Reader.Exchanges() == nil {
 			ranges, _ := o.bindPath(x.Reader.Scan.Path).Ranges()
 			opts.Ranges = append(opts.Ranges, ranges)
 		} else {

@@ -4,6 +4,7 @@ import (
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -11,6 +12,7 @@ import (
 // StoredColumns describes a result that consists only of columns stored in the records of one table.
 type StoredColumns struct {
 	Table   *schema.Table
+	Role    logical.Role
 	Columns []row.Column
 }
 
@@ -44,7 +46,7 @@ func storedColumns(r *physical.Reader, cols []*scalar.Column) *StoredColumns {
 		return nil
 	}
 	at := scalar.OffsetsOf(r.Scan.Scan.Cols)
-	out := &StoredColumns{Table: t}
+	out := &StoredColumns{Table: t, Role: r.Scan.Scan.Locking()}
 	for _, c := range cols {
 		i, ok := at[c]
 		if !ok || c.InUTC || r.Scan.Scan.Offsets[i] < 0 || t.Columns[r.Scan.Scan.Offsets[i]].IsVirtual() {

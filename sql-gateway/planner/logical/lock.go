@@ -1,6 +1,8 @@
 package logical
 
 import (
+	"cmp"
+
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -30,6 +32,18 @@ type LockedTable struct {
 	// physical table ID follows. They are NULL if an outer join has no row of this table.
 	Handle []*scalar.Column
 }
+
+// Role says what a statement does with the rows of one reference to a table, and so how it locks what it reads there. Other
+// references to the same table have their own. The zero value is for a source, which the statement only reads.
+type Role struct {
+	// Target is set if an UPDATE or DELETE changes the rows.
+	Target bool
+	// Clause is the locking clause that applies to them, or nil.
+	Clause *ast.SelectLockInfo
+}
+
+// Locking returns the role of a scan. The entries of an inverted index have that of their table's scan.
+func (s *Scan) Locking() Role { return cmp.Or(s.EntriesOf, s).Role }
 
 // Columns implements Node.
 func (n *Lock) Columns() []*scalar.Column { return n.Child.Columns() }

@@ -42,10 +42,13 @@ type Scan struct {
 	// OfView is set if Table describes the stored rows of a materialized view.
 	OfView bool
 	// LocksExclusively is set if the scan takes exclusive range locks. As in InnoDB, they include the row of each index entry that it
-	// passes. A row is locked when it is read, so the scan uses an index neither as a covering one nor to evaluate predicates.
+	// passes. A row is locked when it is read, so the scan uses no index as a covering one. Only a query that needs the rows anyway
+	// evaluates predicates on the entries first, which is index condition pushdown.
 	LocksExclusively bool
 	// EntriesOf is the scan whose FULLTEXT or multi-valued index Table describes, or nil.
 	EntriesOf *Scan
+	// Role decides how the rows of the scan are locked. Read it through Locking.
+	Role Role
 	// NonLocking is set if the statement has locking clauses, but none that applies to the scan.
 	NonLocking bool
 }
@@ -530,6 +533,8 @@ func (n *Scan) Output() []*scalar.Column {
 type Field struct {
 	Name, OrigName, Table, OrigTable, DB string
 	Type                                 *tipb.FieldType
+	// Declared, if not nil, replaces Type in a table or view that is made from the query. See bind.declaredType.
+	Declared *tipb.FieldType
 	// Origin is the table that OrigTable has been resolved to, or nil.
 	Origin *schema.Table
 	// Hex: the value is a hexadecimal or bit literal, which a numeric column stores as a number.

@@ -16,6 +16,8 @@ type SharedQuery struct {
 	Volatile, Materialized bool
 	// Outer are the outer references of the query. It is evaluated again when their values change.
 	Outer []*scalar.Column
+	// FileBytes is that of Node.
+	FileBytes float64
 }
 
 // Inlined reports whether the query takes the place of its only reference.

@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -57,6 +58,8 @@ func refusedSyntax(stmt ast.Node) (construct string) {
 		switch n := n.(type) {
 		case *ast.VariableExpr:
 			found = "variables"
+		case *dialect.FileTable:
+			found = n.Func
 		case *ast.MatchAgainst:
 			found = "MATCH"
 		case *ast.GroupByClause:

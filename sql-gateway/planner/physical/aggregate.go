@@ -94,11 +94,17 @@ const (
 	regionRows = 1 << 20
 	// partShare is the part of the rows that are left as partial aggregates, at most, for those to be worth while.
 	partShare = 0.7
+	// fewGroups is the number of groups up to which merging partial aggregates costs little.
+	fewGroups = 10_000
 )
 
 // partsReduce reports whether regions have several rows of most groups. Where one of the keys has about as many values as a region has rows, that is
 // not so, unless the rows come in its order: then it is less work to group them once, in the gateway.
 func (pl *Planner) partsReduce(n *logical.Aggregate, r *Reader, groups float64) bool {
+	isText := func(e *scalar.Expr) bool { return scalar.EvalOf(e.Type) == scalar.EvalString }
+	if r.IsLocal() && groups > fewGroups && slices.ContainsFunc(n.Keys, isText) {
+		return false // nothing is sent, and each phase computes the sort keys of all groups
+	}
 	if len(r.Joins()) > 0 {
 		return true
 	}

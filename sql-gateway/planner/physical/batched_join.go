@@ -36,8 +36,8 @@ func (p *BatchedJoin) Inputs() []Node { return []Node{p.Outer, p.Joined} }
 
 // Explain shows the order and the size of the first batch.
 func (p *BatchedJoin) Explain(v Bindings) Explain {
-	order := cmp.Or(v.order(p.By), "any order")
-	return p.line(fmt.Sprintf("%s, %.0f rows of %s at first", order, p.Part.Rows, p.Part.Alias))
+	order, rows := cmp.Or(v.order(p.By), "any order"), cmp.Or(float64(p.Needed), p.Part.Rows)
+	return p.line(fmt.Sprintf("%s, %.0f rows of %s at first", order, rows, cmp.Or(p.Part.Alias, "the outer side")))
 }
 
 // Inputs implements Node.
@@ -51,7 +51,9 @@ func (p *Part) Inputs() []Node {
 // Explain shows the table.
 func (p *Part) Explain(Bindings) Explain {
 	e := p.line("")
-	e.Access = "table:" + p.Of.Alias
+	if p.Of.Alias != "" {
+		e.Access = "table:" + p.Of.Alias
+	}
 	return e
 }
 
@@ -71,9 +73,12 @@ const (
 //
 // It returns nil if the rule does not apply.
 func (pl *Planner) batchedJoin(n *logical.Sort, count uint64, all Node) (Node, error) {
-	s := orderingScan(n.Child, n.By)
+	s := pl.orderingScan(n.Child, n.By)
 	if s == nil {
 		return nil, nil
+	}
+	if pl.locksAny(n.Child) {
+		return pl.lockedBatches(n, s, count, all)
 	}
 	return pl.joinInBatches(n.Child, s, n.By, float64(count), pl.budgetFor(all), all.Basics().Cols)
 }
@@ -125,8 +130,8 @@ func (pl *Planner) joinInBatches(
 const batchedJoinMargin = 4
 
 // orderingScan returns the one of drivingScans(n) that has all columns of the order by, or nil.
-func orderingScan(n logical.Node, by []logical.OrderItem) *logical.Scan {
-	for _, s := range drivingScans(n) {
+func (pl *Planner) orderingScan(n logical.Node, by []logical.OrderItem) *logical.Scan {
+	for _, s := range pl.drivingScans(n) {
 		own := scalar.SetOf(s.Cols)
 		if !slices.ContainsFunc(by, func(o logical.OrderItem) bool { return !o.Expr.IsCol() || !own[o.Expr.Col] }) {
 			return s
@@ -136,20 +141,28 @@ func orderingScan(n logical.Node, by []logical.OrderItem) *logical.Scan {
 }
 
 // drivingScans returns the scans in n for which every row of n derives from exactly one row of the scan.
-func drivingScans(n logical.Node) []*logical.Scan {
+func (pl *Planner) drivingScans(n logical.Node) []*logical.Scan {
 	switch n := n.(type) {
 	case *logical.Scan:
 		return []*logical.Scan{n}
 	case *logical.Select:
 		if !scalar.AnyVolatile(n.Conds) {
-			return drivingScans(n.Child)
+			return pl.drivingScans(n.Child)
+		}
+	case *logical.Apply:
+		if pl.locksAny(n) {
+			return pl.drivingScans(n.Left)
+		}
+	case *logical.Project:
+		if pl.locksAny(n) && !scalar.AnyVolatile(n.Exprs) {
+			return pl.drivingScans(n.Child)
 		}
 	case *logical.Join:
 		if n.Kind == logical.JoinInner {
-			return append(drivingScans(n.Left), drivingScans(n.Right)...)
+			return append(pl.drivingScans(n.Left), pl.drivingScans(n.Right)...)
 		}
 		if n.Kind != logical.JoinFull {
-			return drivingScans(n.Left)
+			return pl.drivingScans(n.Left)
 		}
 	}
 	return nil
@@ -182,6 +195,10 @@ func replaceScans(n logical.Node, replace func(*logical.Scan) logical.Node) logi
 	case *logical.Window:
 		own = new(*x)
 	case *logical.Join:
+		own = new(*x)
+	case *logical.Apply:
+		own = new(*x)
+	case *logical.Lock:
 		own = new(*x)
 	default:
 		return n

@@ -278,7 +278,8 @@ func (d *distributor) scan(p *Scan, r *Reader) *inStores {
 }
 
 func (d *distributor) readerOf(r *Reader, want demand) alternatives {
-	if r.Order != nil || r.Apart || r.Boundary != nil || r.Prefixes != nil || r.Scan.Path.Loose || len(r.Cols) == 0 || hasEffects(r) {
+	if r.Order != nil || r.Apart || r.Boundary != nil || r.Prefixes != nil || r.Scan.Path.Loose || len(r.Cols) == 0 || hasEffects(r) ||
+		r.IsLocal() {
 		return alternatives{gateway: &inGateway{build: func() Node { return r }}}
 	}
 	cols := r.Cols

@@ -20,6 +20,10 @@ func (p *Base) line(info string) Explain { return Explain{Name: p.name, Rows: p.
 func (p *Scan) Explain(v Bindings) Explain {
 	e, path := p.line(""), p.Path.Bind(v.bind)
 	e.Access = "table:" + p.Scan.Alias
+	if path.Table.Files != nil {
+		e.Info = p.filesText()
+		return e
+	}
 	if path.Pruning != nil {
 		e.Access += ", partition:" + path.Pruning.Text()
 	}

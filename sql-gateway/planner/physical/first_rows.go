@@ -30,6 +30,14 @@ func (pl *Planner) throughRows(n logical.Node, by []logical.OrderItem, count flo
 			return nil, err
 		}
 		return pl.newSelection(p, n.Conds, share), nil
+	case *logical.Lock:
+		if locksAllRows(n) && pl.locksAny(n) {
+			p, err := pl.throughRows(n.Child, by, count, input)
+			if p == nil {
+				return nil, err
+			}
+			return pl.lock(n, p), nil
+		}
 	}
 	return input(n, by, count)
 }
@@ -56,8 +64,8 @@ func (pl *Planner) firstJoinedRows(n logical.Node, by []logical.OrderItem, count
 		return nil, nil
 	}
 	return pl.throughRows(n, by, float64(count), func(n logical.Node, by []logical.OrderItem, count float64) (best Node, _ error) {
-		for _, s := range drivingScans(n) {
-			if orderingScan(s, by) != nil {
+		for _, s := range pl.drivingScans(n) {
+			if pl.orderingScan(s, by) != nil {
 				p, err := pl.joinInBatches(n, s, by, count, budget, nil)
 				if err != nil {
 					return nil, err
@@ -75,7 +83,7 @@ func (pl *Planner) firstJoinedRows(n logical.Node, by []logical.OrderItem, count
 //	Limit(HashJoin(a, b))  =>  Limit(BatchedJoin(scan of a, IndexJoin(Part of a, b)))
 func (pl *Planner) firstRowsOfJoin(n logical.Node, count uint64, whole Node) (Node, error) {
 	// Each candidate plans the join again, so nested ones would take exponential time.
-	if count > maxPushedTopN || !pl.Enabled(optimization.FirstRowsJoin) || !hasJoin(n) ||
+	if count > maxPushedTopN || !pl.Enabled(optimization.FirstRowsJoin) || !hasJoin(n) || pl.locksAny(n) ||
 		hasOtherOperator(n) || pl.hintsHash(n) || selectsUnmatched(n, false) {
 		return whole, nil
 	}

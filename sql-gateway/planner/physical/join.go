@@ -17,6 +17,9 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 	if err := pl.joinKeys(j, n); err != nil {
 		return nil, err
 	}
+	if n.Kind == logical.JoinSemi && pl.locksAny(n) { // the optimizer has noted the inner joins
+		pl.NoteJoin(scansOf(n))
+	}
 	l, r := pl.Estimate(n.Left), pl.Estimate(n.Right)
 	var err error
 	var lookRight, lookLeft *access.Path
@@ -24,7 +27,10 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 		lookRight = pl.lookupInto(n.Right, n.On, hopedRows(l))
 	}
 	if n.Kind == logical.JoinInner || n.Kind == logical.JoinSemi {
-		if lookLeft = pl.lookupInto(n.Left, n.On, hopedRows(r)); lookLeft != nil && lookRight != nil {
+		lookLeft = pl.lookupInto(n.Left, n.On, hopedRows(r))
+		if pl.locksAny(n) && !wantsLookup(n.Left) && !wantsLookup(n.Right) {
+			lookLeft, lookRight = pl.narrowerLookup(n, lookLeft, lookRight)
+		} else if lookLeft != nil && lookRight != nil {
 			if hopedRows(l) <= hopedRows(r) && !wantsLookup(n.Left) || wantsLookup(n.Right) {
 				lookLeft = nil
 			} else {
@@ -53,6 +59,11 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 			return nil, err
 		}
 	}
+	if j.Lookup == nil || len(j.Other) > 0 || len(n.NullAware) > 0 || len(j.LeftKeys) > len(j.Lookup.Path.Parts) {
+		if err := pl.planRangeLookup(j, n); err != nil {
+			return nil, err
+		}
+	}
 	name := "HashJoin"
 	if j.Lookup != nil {
 		name = "IndexHashJoin"
@@ -60,13 +71,16 @@ func (pl *Planner) hashJoin(n *logical.Join) (Node, error) {
 	}
 	j.BuildLeft = buildLeft
 	if j.Lookup != nil {
-		j.BuildLeft = j.Lookup.Inner == j.Right // the outer side is in memory anyway
+		j.BuildLeft = j.Lookup.Inner == j.Right && !j.NullAware // the outer side is in memory anyway
 	}
 	j.Base = pl.newBase(name, joinColumns(j, n.Mark), pl.Estimate(n).Rows)
 	j.ReversalRows = pl.reversalRows(j, n)
 	pl.checkHints(j, n)
-	if j.Lookup != nil {
+	if j.Lookup != nil && !j.NullAware { // a filter would drop NULL
 		pl.filterWhole(j)
+	}
+	if err := pl.planFirstMatch(j, n); err != nil {
+		return nil, err
 	}
 	if !logical.ReadsWorking(n) { // a recursion keeps its joins in the gateway, where they can outlast a round
 		if p := pl.broadcast(j, n); p != nil {
@@ -91,6 +105,9 @@ func hopedRows(e *cost.Estimate) float64 {
 func (pl *Planner) lookupSide(n logical.Node, inner Node, path *access.Path) *lookupSide {
 	s := plainScan(n)
 	whole := pl.readerOn(s, pl.ChoosePath(s, true))
+	if pl.Locks(s) {
+		whole = pl.reader(s)
+	}
 	return &lookupSide{
 		Inner: inner, Fetch: inner, Path: path, Whole: pl.Arrange(whole, inner.Basics().Cols), EntriesMax: pl.entriesMax(s),
 	}
@@ -126,7 +143,7 @@ func joinColumns(j *Join, mark *scalar.Column) []*scalar.Column {
 // worthLooking drops a look-up path of an inner join that is there in the hope of fewer outer rows than are expected, if the stores
 // can run the join: they read all of the inner side then, which nobody has to be sent.
 func (pl *Planner) worthLooking(path *access.Path, n *logical.Join, inner, outer float64) *access.Path {
-	if path != nil && n.Kind == logical.JoinInner && !wantsLookup(n.Left) && !wantsLookup(n.Right) && outer > path.Limit &&
+	if path != nil && n.Kind == logical.JoinInner && !wantsLookup(n.Left) && !wantsLookup(n.Right) && outer > path.Limit && !pl.locksAny(n) &&
 		outer <= pl.broadcastRows() && cost.BroadcastPays(inner, outer, pl.Estimate(n).Rows, pl.reduced) {
 		return nil
 	}

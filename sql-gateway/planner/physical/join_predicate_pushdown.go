@@ -43,7 +43,8 @@ const derivedLookupMargin = 2
 
 // derivedLookup returns the look-up of inner by the keys of outer, or nil. whole is the plan of all of inner.
 func (pl *Planner) derivedLookup(n *logical.Join, outer, inner logical.Node, whole Node) (*lookupSide, error) {
-	if !groupsTables(inner) || logical.IsVolatile(inner) || logical.ReadsWorking(outer) {
+	locks := pl.mayRestrict(inner) // any side is then worth restricting
+	if !groupsTables(inner) && !locks || logical.IsVolatile(inner) || logical.ReadsWorking(outer) {
 		return nil, nil
 	}
 	s, on := traceKeys(inner, innerKeys(n.On, scalar.SetOf(outer.Columns()), scalar.SetOf(inner.Columns())))
@@ -65,7 +66,7 @@ func (pl *Planner) derivedLookup(n *logical.Join, outer, inner logical.Node, who
 	part := &logical.Part{Alias: s.Alias, Out: fetch.Basics().Cols, Rows: max(fetch.Basics().Rows, 1)}
 	pl.fetches = map[*logical.Part]Node{part: fetch}
 	derived, err := pl.under(false, withPart(inner, s, part))
-	if err != nil || s.Hints.Push == nil && derivedLookupMargin*Cost(derived) >= pl.budgetFor(whole) {
+	if err != nil || s.Hints.Push == nil && !locks && derivedLookupMargin*Cost(derived) >= pl.budgetFor(whole) {
 		return nil, err
 	}
 	optimization.JoinPredicatePushdown.Applied()
@@ -129,8 +130,8 @@ func traceKeys(n logical.Node, keys []innerKey) (_ *logical.Scan, on []*scalar.E
 			on = append(on, &equality)
 		}
 		return n, on
-	case *logical.Select:
-		return traceKeys(n.Child, keys)
+	case *logical.Select, *logical.Lock:
+		return traceKeys(n.Inputs()[0], keys)
 	case *logical.Project:
 		return traceKeys(n.Child, keysBelow(keys, n.Exprs, n.Out))
 	case *logical.Aggregate:

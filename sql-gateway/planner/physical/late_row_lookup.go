@@ -38,8 +38,7 @@ func (pl *Planner) skipsManyRows(s *logical.Scan, path *access.Path) bool {
 // deferredReader scans a table for the handles of its rows, and looks up the rows like an index does.
 func (pl *Planner) deferredReader(s *logical.Scan, path *access.Path, rows float64) *Lookup {
 	handle, conds := pl.storedHandle(s), path.Residual(s.Conds)
-	keys := *s
-	keys.Cols, keys.Offsets, keys.Out = slices.Clone(handle), slices.Clone(pl.handleOffsets(s)), handle
+	keys := pl.keyScan(s, handle)
 	filtered := scalar.ColumnSet{}.With(conds...)
 	for i, c := range s.Cols {
 		if filtered[c] && !slices.Contains(handle, c) {
@@ -48,7 +47,7 @@ func (pl *Planner) deferredReader(s *logical.Scan, path *access.Path, rows float
 	}
 	total, _ := pl.TableRows(s.Table)
 	record := &access.Path{Table: s.Table, Pruning: path.Pruning, Share: rows / math.Max(total, 1)}
-	index, table := pl.newReader(&keys, path, conds, rows), pl.newReader(s, record, nil, rows)
+	index, table := pl.newReader(keys, path, conds, rows), pl.newReader(s, record, nil, rows)
 	table.Scan.name = "TableRowIDScan"
 	return &Lookup{Base: pl.newBase("IndexLookUp", s.Output(), rows), Index: index, Table: table, Handle: handle}
 }

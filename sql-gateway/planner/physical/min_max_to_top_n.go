@@ -17,7 +17,7 @@ const maxMinMaxReads = 8
 // minMaxToTopN reads each MIN and MAX from one end of an index (rule min_max_to_top_n).
 //
 // Precondition: there are no group keys, and all functions are MIN or MAX of columns of one table. A key of the table provides the
-// order of each column. The ordered reads together cost less than the scan.
+// order of each column. The ordered reads together cost less than the scan, or that would lock its ranges.
 //
 //	Aggregate[; MAX(x)](t)  =>  Aggregate[; MAX(x)](Limit[1](Sort[x DESC](Select[x IS NOT NULL](t))))
 //
@@ -31,12 +31,12 @@ func (pl *Planner) minMaxToTopN(n *logical.Aggregate) (ends []logical.Node, err 
 		if f.Tp != tipb.ExprType_Min && f.Tp != tipb.ExprType_Max || !f.Args[0].IsCol() || !keyrange.Ordered(f.Args[0].Type) {
 			return nil, nil
 		}
-		s, by := scanBelow(n.Child, []logical.OrderItem{{Expr: f.Args[0], Desc: f.Tp == tipb.ExprType_Max}})
+		s, by, lock := pl.lockedScanBelow(n.Child, []logical.OrderItem{{Expr: f.Args[0], Desc: f.Tp == tipb.ExprType_Max}})
 		if s == nil || !by[0].Expr.IsCol() || NeverHolds(s.Conds) || scalar.AnyVolatile(s.Conds) {
 			return nil, nil
 		}
 		all = pl.ChoosePath(s, true).Cost
-		one, err := pl.nonNullScan(s, by[0])
+		one, err := pl.nonNullScan(s, by[0], lock)
 		if err != nil {
 			return nil, err
 		}
@@ -47,17 +47,37 @@ func (pl *Planner) minMaxToTopN(n *logical.Aggregate) (ends []logical.Node, err 
 		cost += path.Cost
 		own := *f
 		own.Args = []*scalar.Expr{by[0].Expr}
-		first := &logical.Limit{Count: 1, Child: &logical.Sort{Child: one, By: by}}
+		var first logical.Node = &logical.Limit{Count: 1, Child: &logical.Sort{Child: one, By: by}}
+		if lock != nil {
+			locked := *lock
+			locked.Child, first = first, &locked
+		}
 		ends = append(ends, &logical.Aggregate{Child: first, Aggs: []*logical.AggFunc{&own}})
 	}
-	if cost >= all || !pl.Apply(optimization.MinMaxToTopN) {
+	if cost >= all && !pl.locksAny(n) || !pl.Apply(optimization.MinMaxToTopN) {
 		return nil, nil
 	}
 	return ends, nil
 }
 
-// nonNullScan returns a copy of s that outputs only the non-NULL values of the column in first.
-func (pl *Planner) nonNullScan(s *logical.Scan, first logical.OrderItem) (*logical.Scan, error) {
+// lockedScanBelow is scanBelow, but also looks through a lock whose scan takes range locks.
+func (pl *Planner) lockedScanBelow(n logical.Node, by []logical.OrderItem) (*logical.Scan, []logical.OrderItem, *logical.Lock) {
+	switch n := n.(type) {
+	case *logical.Project:
+		return pl.lockedScanBelow(n.Child, below(by, n.Exprs, n.Out))
+	case *logical.Lock:
+		s, by := scanBelow(n.Child, by)
+		if s != nil && pl.Locks(s) && locksAllRows(n) && subset(n.Needed(), s.Cols) == nil {
+			return s, by, n
+		}
+	}
+	s, _ := n.(*logical.Scan)
+	return s, by, nil
+}
+
+// nonNullScan returns a copy of s that outputs only the non-NULL values of the column in first, and what lock needs if it is not
+// nil.
+func (pl *Planner) nonNullScan(s *logical.Scan, first logical.OrderItem, lock *logical.Lock) (*logical.Scan, error) {
 	one := *s
 	if !scalar.NotNull(first.Expr.Type) {
 		null, err := pl.IsNull(first.Expr)
@@ -70,9 +90,11 @@ func (pl *Planner) nonNullScan(s *logical.Scan, first logical.OrderItem) (*logic
 		}
 		one.Conds = append(slices.Clip(s.Conds), notNull)
 	}
-	needed := scalar.SetOf([]*scalar.Column{first.Expr.Col})
-	needed.AddColumns(one.Conds...)
 	one.Cols, one.Offsets, one.Out = nil, nil, []*scalar.Column{first.Expr.Col}
+	if lock != nil {
+		one.Out = append(one.Out, slices.DeleteFunc(lock.Needed(), func(c *scalar.Column) bool { return c == first.Expr.Col })...)
+	}
+	needed := scalar.SetOf(one.Out).With(one.Conds...)
 	for i, c := range s.Cols {
 		if needed[c] {
 			one.Cols, one.Offsets = append(one.Cols, c), append(one.Offsets, s.Offsets[i])

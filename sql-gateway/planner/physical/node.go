@@ -32,6 +32,8 @@ type Base struct {
 	name string
 	Cols []*scalar.Column
 	Rows float64
+	// Needed, unless it is 0, is the number of rows beyond which the node reads ahead only a little; see Planner.Pace.
+	Needed uint64
 }
 
 func (p *Base) Basics() *Base { return p }
@@ -78,8 +80,9 @@ type (
 		Keys  []*scalar.Expr
 		Aggs  []*AggFunc
 		Mode  tipb.AggFunctionMode
-		// Streams is set if the input has the rows of each group together.
-		Streams bool
+		// Streams is set if groups are returned while the input is read. That has the rows of each group together, unless Unordered
+		// says that a group is complete with its first row.
+		Streams, Unordered bool
 	}
 	Sort struct {
 		Base
@@ -213,6 +216,10 @@ type lookupSide struct {
 	Fetch Node
 	Part  *logical.Part
 	Path  *access.Path
+	// RangePaths, if not nil, refer to outer columns. Fetch reads their ranges for all outer rows, and Path only has their estimates.
+	RangePaths []*access.Path
+	// Operands are outer expressions that must not be NULL for RangePaths to apply.
+	Operands []*scalar.Expr
 	// Whole reads all of the side: what is done if there are more keys than Path.Limit, or if these have more than EntriesMax entries in an index that
 	// leads to the rows.
 	Whole      Node
@@ -220,6 +227,11 @@ type lookupSide struct {
 	// Filters are in Whole, for at most FilterRows outer rows.
 	Filters    []*KeyFilter
 	FilterRows int
+	// FirstMatch, if not nil, replaces the join for a few outer rows, which it reads as Outer; see planFirstMatch.
+	FirstMatch Node
+	// FirstMatchRows is the number of outer rows beyond which FirstMatch costs too much.
+	FirstMatchRows int
+	Outer          *logical.Part
 }
 
 func (p *Scan) Inputs() []Node      { return nil }

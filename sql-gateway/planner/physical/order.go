@@ -170,6 +170,9 @@ func (pl *Planner) pushTopNBelowJoin(n *logical.Sort, count uint64) *logical.Sor
 	if !ok || j.Kind != logical.JoinLeft && j.Kind != logical.JoinMark || pl.Estimate(j.Left).Rows <= float64(count) {
 		return n
 	}
+	if pl.locksAny(j) && pl.orderingScan(j, n.By) != nil { // lockedBatches stops sooner
+		return n
+	}
 	left := scalar.SetOf(j.Left.Columns())
 	for _, o := range n.By {
 		used := scalar.ColumnSet{}

@@ -26,14 +26,23 @@ func (pl *Planner) firstGroups(n logical.Node, by []logical.OrderItem, count uin
 	if count > maxPushedTopN || !isGrouped(n) || !pl.Enabled(optimization.OrderedAggregation) || logical.IsVolatile(n) {
 		return whole, nil
 	}
+	if len(by) == 0 && pl.locksAny(n) {
+		if p, err := pl.firstDistinctRows(n, count); p != nil || err != nil {
+			return p, err
+		}
+	}
 	budget := pl.budgetFor(whole)
 	p, err := pl.throughRows(n, by, float64(count), func(n logical.Node, by []logical.OrderItem, count float64) (Node, error) {
 		return pl.groupsInOrder(n.(*logical.Aggregate), by, count, budget)
 	})
-	if p == nil || 2*Cost(p)+cost.RequestCost >= budget {
+	locks := pl.locksAny(n)
+	if p == nil || !locks && 2*Cost(p)+cost.RequestCost >= budget {
 		return whole, err
 	}
 	optimization.OrderedAggregation.Applied()
+	if locks { // a fallback would lock all rows
+		return &Limit{Base: pl.newBase("Limit", p.Basics().Cols, p.Basics().Rows), Child: p, Count: count}, nil
+	}
 	return pl.withFallback("FirstGroups", p, whole, count), nil
 }
 
@@ -64,7 +73,7 @@ func (pl *Planner) groupsInOrder(n *logical.Aggregate, by []logical.OrderItem, c
 	groups := pl.Estimate(n).Rows
 	need := (count + 1) * pl.Estimate(n.Child).Rows / groups // the last group ends with a row of the next
 	child, err := pl.throughRows(n.Child, items, need, func(n logical.Node, items []logical.OrderItem, need float64) (Node, error) {
-		s, keys := orderingScan(n, items), []*scalar.Column{}
+		s, keys := pl.orderingScan(n, items), []*scalar.Column{}
 		for i, o := range items {
 			if s == nil || !o.Expr.HasOwnCollation() || o.Expr.Type.Collate != written[i].Type.Collate {
 				return nil, nil
@@ -87,4 +96,31 @@ func (pl *Planner) groupsInOrder(n *logical.Aggregate, by []logical.OrderItem, c
 	a := pl.wholeAgg(n, child, math.Min(count, groups)).(*Aggregate)
 	a.name, a.Streams = "StreamAgg", true
 	return a, nil
+}
+
+// firstDistinctRows plans a DISTINCT, possibly below projections, that stops reading at the first row of its count-th group. It
+// returns nil if n is any other plan.
+func (pl *Planner) firstDistinctRows(n logical.Node, count uint64) (Node, error) {
+	switch n := n.(type) {
+	case *logical.Project:
+		p, err := pl.firstDistinctRows(n.Child, count)
+		if p == nil {
+			return nil, err
+		}
+		return pl.newProjection(p, n.Exprs, n.Out), nil
+	case *logical.Aggregate:
+		if _, rollsUp := n.Child.(*logical.Expand); rollsUp ||
+			slices.ContainsFunc(n.Aggs, func(f *logical.AggFunc) bool { return f.Tp != tipb.ExprType_First }) {
+			return nil, nil
+		}
+		child, err := pl.under(false, n.Child)
+		if err != nil {
+			return nil, err
+		}
+		optimization.OrderedAggregation.Applied()
+		a := pl.wholeAgg(n, child, math.Min(float64(count), pl.Estimate(n).Rows)).(*Aggregate)
+		a.Streams, a.Unordered = true, true
+		return a, nil
+	}
+	return nil, nil
 }

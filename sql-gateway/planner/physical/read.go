@@ -19,6 +19,9 @@ func (pl *Planner) reader(s *logical.Scan) Node {
 	if NeverHolds(s.Conds) {
 		return &Values{Base: pl.newBase("TableDual", s.Cols, 0)}
 	}
+	if s.Table.Files != nil {
+		return pl.fileReader(s)
+	}
 	if s.Table.Virtual {
 		v := &Virtual{pl.newBase("MemTableScan", s.Cols, 100), s.Table, s.Alias, s.Offsets}
 		return pl.newSelection(v, s.Conds, pl.Selectivity(s.Conds))
@@ -127,7 +130,10 @@ func (pl *Planner) mergedReader(s *logical.Scan, paths []*access.Path) *Lookup {
 	l := &Lookup{Handle: handle}
 	found := 0.0
 	for _, path := range paths {
-		is := pl.indexScan(s, path.Index, handle)
+		is := pl.keyScan(s, handle)
+		if path.Index != nil {
+			is = pl.indexScan(s, path.Index, handle)
+		}
 		is.Out = handle
 		l.Merged = append(l.Merged, pl.newReader(is, path, windowFilter(is, path), path.Entries(total)))
 		found += path.Entries(total)
@@ -141,11 +147,18 @@ func (pl *Planner) mergedReader(s *logical.Scan, paths []*access.Path) *Lookup {
 	return l
 }
 
+// keyScan reads the handles of records.
+func (pl *Planner) keyScan(s *logical.Scan, handle []*scalar.Column) *logical.Scan {
+	keys := *s
+	keys.Cols, keys.Offsets, keys.Out = slices.Clone(handle), slices.Clone(pl.handleOffsets(s)), handle
+	return &keys
+}
+
 // indexScan reads whole index entries: all columns in the index's order, then the handle.
 func (pl *Planner) indexScan(s *logical.Scan, ix *schema.Index, handle []*scalar.Column) *logical.Scan {
 	is := &logical.Scan{
 		Table: s.Table, Alias: s.Alias, Out: s.Output(), Pseudo: s.Pseudo, Hints: s.Hints, Reference: s.Reference,
-		NonLocking: s.NonLocking,
+		Role: s.Locking(), NonLocking: s.NonLocking,
 	}
 	for _, c := range ix.Columns {
 		col := s.ColumnAt(c.Offset)

@@ -69,7 +69,7 @@ func (pl *Planner) noteLimit(n logical.Node, count uint64) {
 // accepts from each region.
 func (pl *Planner) prefixReader(of *logical.Scan, path *access.Path) *Reader {
 	optimization.SkipScan.Applied()
-	s, skip := &logical.Scan{Table: path.Table, NonLocking: of.NonLocking}, path.Skip
+	s, skip := &logical.Scan{Table: path.Table, Role: of.Locking(), NonLocking: of.NonLocking}, path.Skip
 	if handle := pl.handleColumns(s); path.Index != nil {
 		s = pl.indexScan(s, path.Index, handle)
 	} else {

@@ -16,12 +16,12 @@ func TestValidate(t *testing.T) {
 	base := func(cols ...*scalar.Column) Base { return Base{Cols: cols} }
 	rows, amounts := &Values{Base: base(id, amount)}, &Values{Base: base(amount)}
 	lock := &logical.Lock{Tables: []logical.LockedTable{{Handle: []*scalar.Column{id}}}}
-	require.NoError(t, Validate(&Lock{base(id, amount), rows, lock}, rows.Cols, nil))
+	require.NoError(t, Validate(&Lock{Base: base(id, amount), Child: rows, Node: lock}, rows.Cols, nil))
 
 	type unknown struct{ *Values }
 	for want, p := range map[string]Node{
-		"(amount#0, id#0) are declared": &Lock{base(amount, id), rows, lock},
-		"column id does not resolve":    &Lock{base(amount), amounts, lock},
+		"(amount#0, id#0) are declared": &Lock{Base: base(amount, id), Child: rows, Node: lock},
+		"column id does not resolve":    &Lock{Base: base(amount), Child: amounts, Node: lock},
 		"(id#0) are declared":           &Limit{Base: base(id), Child: rows},
 		"(amount#0) are declared":       &Join{Base: base(amount), Left: amounts, Right: &Values{Base: base(id)}},
 		"type of column duration":       &Project{base(duration), rows, []*scalar.Expr{scalar.Ref(id)}},

@@ -89,7 +89,7 @@ func (pl *Planner) chooseVectorPath(n *logical.Sort, count uint64) {
 	if len(n.By) == 0 || !isDistance(n.By[0].Expr) || count > maxPushedTopN {
 		return
 	}
-	for _, s := range drivingScans(n.Child) {
+	for _, s := range pl.drivingScans(n.Child) {
 		if NeverHolds(s.Conds) || pl.vectorIndexFor(s, n.By, n.Child.Columns()) == nil {
 			continue
 		}

@@ -55,11 +55,18 @@ func (r *Rewriter) orderJoins(n *logical.Join, preds []*scalar.Expr) (logical.No
 	if err != nil {
 		return nil, err
 	}
+	var scans []*logical.Scan
 	for i, l := range g.leaves {
 		if g.leaves[i], err = r.Push(l, dedup(local[i])); err != nil {
 			return nil, err
 		}
-		g.est = append(g.est, r.Estimate(g.leaves[i]))
+		if s, ok := g.leaves[i].(*logical.Scan); ok && r.LocksRanges {
+			scans = append(scans, s)
+		}
+	}
+	r.NoteJoin(scans)
+	for _, l := range g.leaves {
+		g.est = append(g.est, r.Estimate(l))
 	}
 	g.all = r.Joined(math.Inf(1), g.est...)
 	g.domains()

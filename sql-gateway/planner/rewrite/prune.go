@@ -136,6 +136,12 @@ func pruneScan(n *logical.Scan, needed scalar.ColumnSet) {
 // columnToCount is the column that rows come with of which nobody wants any, the cheapest to read: one that conditions are about, or of the
 // handle, which each index has. Strings come last: few can be read back from an index.
 func columnToCount(n *logical.Scan, read scalar.ColumnSet) *scalar.Column {
+	if n.Table.Files != nil { // the last column costs nothing, if it is still there; see schema.FileSet
+		if i := slices.IndexFunc(n.Cols, func(c *scalar.Column) bool { return read[c] }); i >= 0 {
+			return n.Cols[i]
+		}
+		return n.Cols[len(n.Cols)-1]
+	}
 	handle := n.Table.HandleColumns()
 	best, least := n.Cols[0], 4
 	for i, c := range n.Cols {

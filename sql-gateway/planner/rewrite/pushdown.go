@@ -6,6 +6,7 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/planner/access"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -24,6 +25,10 @@ func (r *Rewriter) Push(n logical.Node, preds []*scalar.Expr) (logical.Node, err
 	switch n := n.(type) {
 	case *logical.Scan:
 		n.Conds = inlinedCallsLast(append(n.Conds, dedup(r.normalize(preds))...))
+		r.DropExcludedPoints(n)
+		if r.Locks(n) { // a correlated scan runs for each outer row, and would lock its whole table
+			n.Conds = access.WithRangeForms(n.Conds, scalar.SetOf(n.Cols))
+		}
 		return n, nil
 	case *logical.Select:
 		return r.Push(n.Child, r.mergeFilters(preds, n.Conds))
@@ -235,6 +240,9 @@ func (r *Rewriter) pushJoin(n *logical.Join, preds []*scalar.Expr) (logical.Node
 	if !r.Enabled(optimization.PredicatePushdown) {
 		return r.pushFull(n, preds)
 	}
+	if n.Kind == logical.JoinSemi && r.LocksRanges { // the left side then locks no rows that the subquery excludes
+		n.On = append(slices.Clip(n.On), r.matching(n.On, scalar.SetOf(n.Right.Columns()), r.filtersOf(n.Right))...)
+	}
 	r.simplifyJoin(n, preds)
 	if n.Kind == logical.JoinInner {
 		if n.Straight || !r.Apply(optimization.JoinReorder) {
@@ -307,6 +315,27 @@ func (r *Rewriter) matching(on []*scalar.Expr, left scalar.ColumnSet, toLeft []*
 		for _, p := range r.normalize(toLeft) {
 			if comparesConstants(p, from) && r.Apply(optimization.TransitivePredicates) {
 				list = append(list, p.Substitute(map[*scalar.Column]*scalar.Expr{from: scalar.Ref(to)}))
+			}
+		}
+	}
+	return list
+}
+
+// filtersOf returns the comparisons with constants that the columns of n satisfy because of the filters at its top.
+func (r *Rewriter) filtersOf(n logical.Node) (list []*scalar.Expr) {
+	switch n := n.(type) {
+	case *logical.Scan:
+		return n.Conds
+	case *logical.Select:
+		return slices.Concat(r.normalize(n.Conds), r.filtersOf(n.Child))
+	case *logical.Lock:
+		return r.filtersOf(n.Child)
+	case *logical.Project:
+		for _, c := range r.filtersOf(n.Child) {
+			for i, e := range n.Exprs {
+				if e.IsCol() && e.HasOwnCollation() && e.Col.Type == n.Out[i].Type && comparesConstants(c, e.Col) {
+					list = append(list, c.Substitute(map[*scalar.Column]*scalar.Expr{e.Col: scalar.Ref(n.Out[i])}))
+				}
 			}
 		}
 	}

@@ -137,10 +137,10 @@ func usedOf(n logical.Node, cols scalar.ColumnSet, exprs []*scalar.Expr) scalar.
 	return used
 }
 
-// readsVirtual reports whether n reads a virtual table, whose rows may differ between reads.
+// readsVirtual reports whether n reads a system table, whose rows may differ between reads.
 func readsVirtual(n logical.Node) bool {
 	s, ok := n.(*logical.Scan)
-	return ok && s.Table.Virtual || slices.ContainsFunc(n.Inputs(), readsVirtual)
+	return ok && s.Table.IsGenerated() || slices.ContainsFunc(n.Inputs(), readsVirtual)
 }
 
 func refsOf(cols []*scalar.Column) []*scalar.Expr {

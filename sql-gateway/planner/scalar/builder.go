@@ -36,6 +36,8 @@ type Builder struct {
 	Materializing bool
 	// Acts: there are expressions with effects, see Expr.HasEffect.
 	Acts bool
+	// BeyondMySQL is set if the statement has names or operands that MySQL refuses before it runs. See schema.View.BeyondMySQL.
+	BeyondMySQL bool
 	// GetsLock is set if an expression calls GET_LOCK.
 	GetsLock bool
 	// Functions are the qualified names of the stored functions that are called and not inlined.
@@ -72,10 +74,10 @@ func (b *Builder) UseCollation(name string) (restore func()) {
 	return func() { b.ConnType = outer }
 }
 
-// InMySQLMode reports whether the rules apply that are peculiar to MySQL 8.4. They never do for stored values, which must keep
-// their meaning when a cluster changes its mode.
-func (b *Builder) InMySQLMode() bool {
-	return !b.Frozen && !b.Materializing && ModeOf(b.Ctx.Vars) == compat.MySQL
+// Has reports whether a difference of the session's mode applies. None does to stored values, which must keep their meaning when a
+// cluster changes its mode.
+func (b *Builder) Has(d *compat.Difference) bool {
+	return !b.Frozen && !b.Materializing && ModeOf(b.Ctx.Vars).Has(d)
 }
 
 // NewColumn makes a column; without a name it gets a number.

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -82,7 +83,7 @@ func (b *Builder) inCharset(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 
 // Recoded is inCharset for a string that is mixed with others outside of a function call. It applies only in MySQL mode.
 func (b *Builder) Recoded(e *Expr, ft *tipb.FieldType) (*Expr, error) {
-	if IsBinaryString(e.Type) == IsBinaryString(ft) || !b.InMySQLMode() {
+	if IsBinaryString(e.Type) == IsBinaryString(ft) || !b.Has(compat.RecodesOperands) {
 		return e, nil
 	}
 	return b.inCharset(e, ft)

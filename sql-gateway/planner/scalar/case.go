@@ -87,6 +87,10 @@ func (b *Builder) UnifyColumns(list []*Expr) (*tipb.FieldType, error) {
 		if err := b.dropPadding(list); err != nil {
 			return nil, err
 		}
+		if !slices.ContainsFunc(list, func(e *Expr) bool { return EvalOf(e.Type) == EvalJSON || e.Type.Tp == column.TypeBit }) {
+			leader, mixed := leadingString("union", list) // those types would bring a binary collation, which settles a mix
+			b.BeyondMySQL = b.BeyondMySQL || mixed != nil || leader != nil && mixesBeyondMySQL(leader, list, "union")
+		}
 		return b.Unify(list, places)
 	}
 	ft := inheritNotNull(WithFlag(numericType(column.TypeBit, int(bits), 0), column.FlagUnsigned, 0), list...)

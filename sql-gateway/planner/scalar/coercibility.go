@@ -2,11 +2,13 @@ package scalar
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/charset"
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 )
 
@@ -26,6 +28,30 @@ func strength(e *Expr) uint8 {
 func lacksCollation(args []*Expr) bool {
 	best, err := leadingString("", args)
 	return err != nil || best != nil && best.Coercion == coercionNone
+}
+
+// mixesBeyondMySQL reports whether MySQL refuses the operands of op, for which leadingString has found leader. It errs on the side
+// of false: the result decides whether a MySQL replica gets a view.
+func mixesBeyondMySQL(leader *Expr, operands []*Expr, op string) bool {
+	needsCollation := op != "concat" && op != "case"
+	return slices.ContainsFunc(operands, func(e *Expr) bool {
+		switch {
+		case e.Coercion == coercionNone:
+			return needsCollation && leader.Coercion > 0 && !IsBinaryString(leader.Type)
+		case EvalOf(e.Type) != EvalString || e.IsNull() || SameCollate(e.Type, leader.Type):
+			return false
+		case IsBinaryString(e.Type) || IsBinaryString(leader.Type):
+			isPlain := func(e *Expr) bool {
+				return e.IsConst() && e.Coercion == 4 || e.IsCol() && e.Type.Tp == column.TypeVarchar
+			}
+			return strings.HasPrefix(op, "regexp_") && isPlain(e) && isPlain(leader)
+		case e.Coercion != 2 || leader.Coercion != 2 || e.IsCol() && e.Yields || leader.IsCol() && leader.Yields:
+			return false // such a column may be one of a system table, which has another character set in MySQL
+		case e.Type.Charset != leader.Type.Charset:
+			return breadth(e.Type) == 1 && breadth(leader.Type) == 1
+		}
+		return needsCollation && IsBinCollation(e.Type) == IsBinCollation(leader.Type)
+	})
 }
 
 // collatingArguments holds the number of first arguments from which the result of a function has its collation, if that is not all.

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -223,7 +224,7 @@ func (b *Builder) Compare(op CmpOp, l, r *Expr) (*Expr, error) {
 // of day. Beside any other date, such as NOW(), the TIME is one of the current day. See also TimeBesideText.
 func (b *Builder) BesideColumn(col, e *Expr) (*Expr, error) {
 	if col.IsCol() && EvalOf(col.Type) == EvalDuration && e.IsConst() && EvalOf(e.Type) == EvalTime && !e.hasVariable() &&
-		b.InMySQLMode() {
+		b.Has(compat.ComparesTimeOfDay) {
 		return b.As(e, EvalDuration)
 	}
 	return b.TimeBesideText(e, col)
@@ -235,7 +236,7 @@ func (b *Builder) TimeBesideText(e *Expr, others ...*Expr) (*Expr, error) {
 	keepsTime := func(o *Expr) bool {
 		return EvalOf(o.Type) != EvalString || o.Type.Tp == column.TypeNull || e.IsCol() && o.IsConst() && o.Is(spellsDuration)
 	}
-	if EvalOf(e.Type) != EvalDuration || !b.InMySQLMode() || slices.ContainsFunc(others, keepsTime) {
+	if EvalOf(e.Type) != EvalDuration || !b.Has(compat.ComparesTimeAsText) || slices.ContainsFunc(others, keepsTime) {
 		return e, nil
 	}
 	return b.AsText(e)
@@ -604,7 +605,9 @@ func (b *Builder) mergeCollation(op string, list ...*Expr) (*tipb.FieldType, err
 	if best == nil {
 		return b.ConnType, err
 	}
+	b.BeyondMySQL = b.BeyondMySQL || mixesBeyondMySQL(best, list, op)
 	if !b.Frozen && lacksCharacters(best, list) {
+		b.BeyondMySQL = true
 		return b.TextSettings().holdingAll(best.Type)
 	}
 	return best.Type, nil

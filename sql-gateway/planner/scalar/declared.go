@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // MySQL declares a parameter or user variable before it knows the value, and so gives it the widest type of its class. In MySQL
@@ -23,7 +24,7 @@ const (
 // WithLength raises the length of a constant string's type, in MySQL mode. Other expressions are unchanged.
 func (b *Builder) WithLength(e *Expr, length int) *Expr {
 	if EvalOf(e.Type) != EvalString || e.Type.Tp == column.TypeNull || IsEnumSet(e.Type) || isVector(e) || isGeometry(e) ||
-		!b.InMySQLMode() {
+		!b.Has(compat.DeclaresResults) {
 		return e
 	}
 	out, ft := *e, *e.Type
@@ -50,7 +51,8 @@ func (e *Expr) HasFullScale() bool { return e.fullScale && EvalOf(e.Type) == Eva
 
 // ScaledLike gives e, which has just been computed from args, the full scale if one of them has an open scale.
 func (b *Builder) ScaledLike(e *Expr, args ...*Expr) *Expr {
-	if EvalOf(e.Type) != EvalDecimal || !slices.ContainsFunc(args, func(a *Expr) bool { return a.openScale }) || !b.InMySQLMode() {
+	if EvalOf(e.Type) != EvalDecimal || !slices.ContainsFunc(args, func(a *Expr) bool { return a.openScale }) ||
+		!b.Has(compat.PadsParameters) {
 		return e
 	}
 	out := *b.ExactQuotient(e)
@@ -78,7 +80,7 @@ func (b *Builder) WithDeclaredDigits(e *Expr) (*Expr, error) {
 		}
 		ft := StringType(DisplayLen(text.Type)+len(zeros), text.Type)
 		return b.Call(tipb.ScalarFuncSig_Concat, "concat", ft, text, b.TextConst(zeros))
-	case !e.isClientMarker() || !isTemporal(e.Type) || !b.InMySQLMode():
+	case !e.isClientMarker() || !isTemporal(e.Type) || !b.Has(compat.PadsTimes):
 		return e, nil
 	case EvalOf(e.Type) == EvalDuration:
 		return b.Cast(e, DurationType(MaxFsp))
@@ -89,7 +91,7 @@ func (b *Builder) WithDeclaredDigits(e *Expr) (*Expr, error) {
 // withOpaqueType gives computed bytes the type that JSON records for their length in MySQL mode.
 func (b *Builder) withOpaqueType(e *Expr) *Expr {
 	if e.IsCol() || e.Type.Tp != column.TypeLongBlob || !IsBinaryString(e.Type) || e.Type.Flen < 1<<16 || e.Type.Flen >= 1<<24 ||
-		!b.InMySQLMode() {
+		!b.Has(compat.MediumBlobsInJSON) {
 		return e
 	}
 	out, ft := *e, *e.Type

@@ -111,7 +111,7 @@ func CollationOf(origin Origin, set string, s TextSettings) (TextCollation, erro
 }
 
 func (s TextSettings) ofCharset(origin Origin, set string) (TextCollation, error) {
-	usual, err := s.defaultType(set)
+	usual, err := s.DefaultType(set)
 	if err != nil {
 		return TextCollation{}, err
 	}
@@ -138,7 +138,7 @@ func (s TextSettings) ofServer(origin Origin) (TextCollation, error) {
 		}
 		return out, nil
 	}
-	usual, err := s.defaultType(systemCharset)
+	usual, err := s.DefaultType(systemCharset)
 	if err == nil && !IsBinCollation(usual) {
 		out.Type = usual
 	}
@@ -152,11 +152,11 @@ func (s TextSettings) ofFile(set string) (TextCollation, error) {
 		out.Type = &tipb.FieldType{Collate: id, Charset: binText.Charset}
 		return out, nil
 	}
-	if set == "" || ModeOf(s.Vars) != compat.MySQL {
+	if set == "" || !ModeOf(s.Vars).Has(compat.KeepsFileCharset) {
 		set = binText.Charset
 	}
 	var err error
-	out.Type, err = s.defaultType(set)
+	out.Type, err = s.DefaultType(set)
 	return out, err
 }
 
@@ -165,15 +165,15 @@ func (s TextSettings) holdingAll(ft *tipb.FieldType) (*tipb.FieldType, error) {
 	if IsBinCollation(ft) {
 		return binText, nil
 	}
-	usual, err := s.defaultType(binText.Charset)
+	usual, err := s.DefaultType(binText.Charset)
 	if err == nil && IsBinCollation(usual) {
 		return caselessText, nil
 	}
 	return usual, err
 }
 
-// defaultType returns the string type with the default collation of a character set.
-func (s TextSettings) defaultType(set string) (*tipb.FieldType, error) {
+// DefaultType returns the string type with the default collation of a character set.
+func (s TextSettings) DefaultType(set string) (*tipb.FieldType, error) {
 	co, err := schema.DefaultCollation(set, s.variable)
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // CastToYear builds CAST(e AS YEAR). As in MySQL, the result prints and compares as a plain integer.
@@ -63,5 +64,5 @@ func (b *Builder) factorOfYear(e, other *Expr) *Expr {
 
 // takesShortYears reports whether a two-digit constant that is compared with e is a year. In MySQL, it is only beside a column.
 func (b *Builder) takesShortYears(e *Expr) bool {
-	return e.Type.Tp == column.TypeYear && (e.IsCol() || !b.InMySQLMode())
+	return e.Type.Tp == column.TypeYear && (e.IsCol() || !b.Has(compat.PlainYears))
 }

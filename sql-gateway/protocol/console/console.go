@@ -84,6 +84,7 @@ func New(o Options) (*Console, error) {
 	c.mux.HandleFunc("GET /api/{view}", c.view)
 	c.mux.HandleFunc("POST /api/query", c.query)
 	c.mux.HandleFunc("POST /api/script", c.script)
+	c.mux.HandleFunc("POST /api/summary", c.summary)
 	c.mux.HandleFunc("POST /api/download", c.download)
 	c.mux.HandleFunc("GET /download/{ticket}", c.receiveDownload)
 	c.mux.HandleFunc("POST /api/kill", c.kill)
@@ -91,6 +92,7 @@ func New(o Options) (*Console, error) {
 	c.mux.HandleFunc("POST /api/files/{id}/survey", c.surveyFile)
 	c.mux.HandleFunc("POST /api/files/{id}/load", c.loadFile)
 	c.handleScheduling(o.Scheduling)
+	c.handleZones(o.Scheduling)
 	return c, nil
 }
 

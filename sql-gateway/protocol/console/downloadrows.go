@@ -66,10 +66,7 @@ const precisionMax = 255
 
 // queriedRows starts the request's statement in a session that cannot write.
 func (c *Console) queriedRows(r *http.Request, q *downloadRequest) (*rowSource, error) {
-	var past sessionPast
-	for _, text := range q.Earlier {
-		past.add(text)
-	}
+	past := pastOf(q.Earlier)
 	if reason := past.whyNotRepeatable(q.SQL); reason != "" {
 		return nil, fmt.Errorf("%w: the statement is not run again because %s", errBadRequest, reason)
 	}

@@ -25,6 +25,8 @@ var (
 	}
 	// sessionFunctions depend on earlier statements of the session.
 	sessionFunctions = []string{"last_insert_id(", "row_count(", "found_rows("}
+	// locking are the clauses and calls that take locks, which a read-only session does not refuse.
+	locking = []string{"for update", "for share", "lock in share mode", "get_lock ("}
 	// unsafeSettings mark a SET that reaches beyond the session, or controls transactions.
 	unsafeSettings = []string{
 		"global", "persist", "persist_only", "config", "password", "role", "transaction", "autocommit", "transaction_read_only",
@@ -56,6 +58,14 @@ func containsAny(words, wanted []string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(wanted, w) })
 }
 
+// pastOf sums up the statements that a session has run.
+func pastOf(statements []string) (p sessionPast) {
+	for _, text := range statements {
+		p.add(text)
+	}
+	return p
+}
+
 // add notes a statement that has run.
 func (p *sessionPast) add(text string) {
 	switch words := wordsOf(text); {
@@ -78,6 +88,26 @@ func (p *sessionPast) whyNotRepeatable(text string) string {
 		return "it may write"
 	case p.lost || containsAny(words, sessionFunctions) || words[0] == "show" && containsAny(words, []string{"warnings", "errors"}):
 		return "its result may depend on a session that has ended"
+	}
+	return ""
+}
+
+// whyNotSubquery is whyNotRepeatable for a statement that is to become a subquery, which the gateway may evaluate several times.
+func (p *sessionPast) whyNotSubquery(text string) string {
+	if reason := p.whyNotRepeatable(text); reason != "" {
+		return reason
+	}
+	parts := syntax.Parts(text, 0)
+	for i := range parts {
+		if slices.ContainsFunc(locking, func(words string) bool { return parts.Match(i, words) }) {
+			return "it takes locks"
+		}
+	}
+	switch words := wordsOf(text); {
+	case slices.Contains([]string{"show", "explain", "describe", "desc"}, words[0]):
+		return "it is not a query"
+	case slices.Contains(words, ":="):
+		return "it assigns a variable"
 	}
 	return ""
 }

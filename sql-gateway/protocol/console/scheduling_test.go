@@ -26,3 +26,11 @@ func TestScheduling(t *testing.T) {
 	_, text = ask(t, open, "/api/scheduling", `{"action": "evict", "store": 1}`, nil)
 	require.Contains(t, text, "no other store may lead")
 }
+
+func TestZones(t *testing.T) {
+	status, text := ask(t, locked, "/api/zones", "", nil)
+	require.Equal(t, http.StatusUnauthorized, status, text)
+	status, text = ask(t, open, "/api/zones", "", nil)
+	require.Equal(t, http.StatusOK, status, text)
+	require.JSONEq(t, "[]", text)
+}

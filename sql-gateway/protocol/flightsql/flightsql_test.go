@@ -32,6 +32,7 @@ import (
 	"github.com/scree-db/scree/server/sqlgateway"
 	scree "github.com/scree-db/scree/sql-gateway/protocol/flightsql"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 const password = "s3cret"
@@ -464,20 +465,17 @@ func TestDatabaseSQL(t *testing.T) {
 	db, err := sql.Open("flightsql", fmt.Sprintf("flightsql://root:%s@%s?database=test", password, addr))
 	require.NoError(t, err)
 	defer func() { require.NoError(t, db.Close()) }()
-	_, err = db.Exec("CREATE TABLE people (id INT PRIMARY KEY, name VARCHAR(20))")
-	require.NoError(t, err)
+	sqltest.Exec(t, db, "CREATE TABLE people (id INT PRIMARY KEY, name VARCHAR(20))")
 	done, err := db.Exec("INSERT INTO people VALUES (?, ?)", 1, "Ada")
 	require.NoError(t, err)
 	n, err := done.RowsAffected()
 	require.NoError(t, err)
 	require.EqualValues(t, 1, n)
-	var name string
-	require.NoError(t, db.QueryRow("SELECT name FROM people WHERE id = ?", 1).Scan(&name))
+	name := sqltest.Value[string](t, db, "SELECT name FROM people WHERE id = ?", 1)
 	require.Equal(t, "Ada", name)
 	tx, err := db.Begin()
 	require.NoError(t, err)
-	_, err = tx.Exec("DELETE FROM people")
-	require.NoError(t, err)
+	sqltest.Exec(t, tx, "DELETE FROM people")
 	require.NoError(t, tx.Rollback())
 	require.NoError(t, db.QueryRow("SELECT name FROM people").Scan(&name))
 }

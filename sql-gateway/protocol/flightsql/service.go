@@ -23,7 +23,7 @@ type Gateway interface {
 	Relay(*wire.Relay) (net.Conn, uint64)
 	// Kill cancels the statement that a connection is running.
 	Kill(id uint64)
-	// TLS returns the TLS configuration, or nil if TLS is disabled.
+	// TLS returns the TLS configuration for a new connection, or nil if TLS is disabled.
 	TLS() *tls.Config
 	Version() string
 }
@@ -56,7 +56,7 @@ func Start(addr string, g Gateway, log *slog.Logger) (*Service, error) {
 		return nil, fmt.Errorf("listen for Flight SQL clients: %w", err)
 	}
 	s.grpc = grpc.NewServer(
-		grpc.Creds(newTransport(g.TLS())), grpc.MaxRecvMsgSize(messageMax(debug.SetMemoryLimit(-1))),
+		grpc.Creds(newTransport(g.TLS)), grpc.MaxRecvMsgSize(messageMax(debug.SetMemoryLimit(-1))),
 		grpc.StatsHandler(connTracker{&s.losses}), grpc.WaitForHandlers(true), grpc.StreamInterceptor(s.interceptStream),
 	)
 	s.grpc.RegisterService(s.serviceDesc(), server{flightsql.NewFlightServer(s)})

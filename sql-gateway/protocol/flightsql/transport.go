@@ -1,7 +1,6 @@
 package flightsql
 
 import (
-	"context"
 	"crypto/tls"
 	"net"
 	"time"
@@ -16,15 +15,12 @@ const helloTimeout = 10 * time.Second
 // transport lets clients choose between TLS and plaintext, as MySQL clients can. An account or require_secure_transport may require
 // TLS.
 type transport struct {
-	credentials.TransportCredentials // for plaintext
-	tls                              credentials.TransportCredentials
+	credentials.TransportCredentials                    // for plaintext
+	tls                              func() *tls.Config // Gateway.TLS
 }
 
-func newTransport(config *tls.Config) credentials.TransportCredentials {
-	if config == nil {
-		return insecure.NewCredentials()
-	}
-	return &transport{insecure.NewCredentials(), credentials.NewTLS(config)}
+func newTransport(config func() *tls.Config) credentials.TransportCredentials {
+	return &transport{insecure.NewCredentials(), config}
 }
 
 // recordHandshake is the first byte of a TLS handshake. Plaintext HTTP/2 begins with a letter.
@@ -43,20 +39,15 @@ func (t *transport) ServerHandshake(nc net.Conn) (net.Conn, credentials.AuthInfo
 		return nil, nil, err
 	}
 	peeked := &peekedConn{nc, first}
-	if first[0] == recordHandshake {
-		return t.tls.ServerHandshake(peeked)
+	if config := t.tls(); config != nil && first[0] == recordHandshake {
+		return credentials.NewTLS(config).ServerHandshake(peeked)
 	}
 	return t.TransportCredentials.ServerHandshake(peeked)
 }
 
-// ClientHandshake implements credentials.TransportCredentials.
-func (t *transport) ClientHandshake(ctx context.Context, authority string, nc net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return t.tls.ClientHandshake(ctx, authority, nc)
-}
-
 // Clone implements credentials.TransportCredentials.
 func (t *transport) Clone() credentials.TransportCredentials {
-	return &transport{t.TransportCredentials.Clone(), t.tls.Clone()}
+	return &transport{t.TransportCredentials.Clone(), t.tls}
 }
 
 // peekedConn is a connection that replays bytes that were already read from it.

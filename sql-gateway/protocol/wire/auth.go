@@ -251,7 +251,7 @@ func (c *Conn) fullSha2() ([]byte, error) {
 
 // plainPassword is for clients that prefer TLS, and send the password as if they had it: MariaDB's do. Within this machine nobody else has read it.
 func (c *Conn) plainPassword(answer []byte) ([]byte, error) {
-	if addr, ok := c.net.RemoteAddr().(*net.TCPAddr); ok && !addr.IP.IsLoopback() {
+	if addr, ok := c.client.(*net.TCPAddr); ok && !addr.IP.IsLoopback() {
 		return nil, &mysql.SQLError{Code: codeInsecure, State: mysql.DefaultMySQLState, Message: "Authentication requires secure connection: " +
 			"the client has sent the password without encryption. Set up TLS, or use mysql_native_password, and change the password"}
 	}

@@ -21,13 +21,11 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 func open(t *testing.T, f *fakeServer, dsn string) *sql.DB {
-	db, err := sql.Open("mysql", fmt.Sprintf(dsn, f.addr))
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, db.Close()) })
-	return db
+	return sqltest.Open(t, fmt.Sprintf(dsn, f.addr))
 }
 
 func number(n int64) datum.Datum { return datum.NewInt64(n) }
@@ -106,24 +104,17 @@ func TestTypes(t *testing.T) {
 
 // readAll reads rows as text; a row of NULLs is nil.
 func readAll(t *testing.T, rows *sql.Rows) (out [][]string) {
-	defer rows.Close()
-	cols, err := rows.Columns()
+	r, err := sqltest.Read(rows, nil)
 	require.NoError(t, err)
-	for rows.Next() {
-		vals, dest := make([]sql.NullString, len(cols)), make([]any, len(cols))
-		for i := range vals {
-			dest[i] = &vals[i]
-		}
-		require.NoError(t, rows.Scan(dest...))
+	for _, values := range r.Rows {
 		var row []string
-		for _, v := range vals {
+		for _, v := range values {
 			if v.Valid {
 				row = append(row, v.String)
 			}
 		}
 		out = append(out, row)
 	}
-	require.NoError(t, rows.Err())
 	return out
 }
 
@@ -242,9 +233,7 @@ func TestAuthentication(t *testing.T) {
 
 func requireDenied(t *testing.T, err error) {
 	t.Helper()
-	var e *driver.MySQLError
-	require.ErrorAs(t, err, &e)
-	require.Equal(t, uint16(mysql.ErrAccessDenied), e.Number)
+	sqltest.RequireCode(t, mysql.ErrAccessDenied, err)
 }
 
 // TestCommands uses go-mysql's client for the commands that database/sql does not send.

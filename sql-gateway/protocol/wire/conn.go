@@ -110,6 +110,9 @@ type Conn struct {
 	version string
 	salt    []byte
 
+	client    net.Addr // the peer, or the client that it names; constant after the greeting
+	fromProxy bool     // the peer may name a client; see TrustProxies
+
 	tls     *tls.Conn // nil: not encrypted
 	hello   *hello
 	account Account
@@ -128,7 +131,7 @@ func NewConn(id uint64, nc net.Conn, b Backend, log *slog.Logger) *Conn {
 	s := newSocket(direct.Wrap(nc))
 	return &Conn{
 		id: id, net: s, io: newPackets(s, handshakeLimit), backend: b, log: log,
-		version: b.Version(), stmts: make(map[uint32]*statement),
+		version: b.Version(), client: nc.RemoteAddr(), stmts: make(map[uint32]*statement),
 	}
 }
 
@@ -155,7 +158,7 @@ func (c *Conn) TLS() *tls.ConnectionState {
 
 // Host is the client's address without the port.
 func (c *Conn) Host() string {
-	host, _, err := net.SplitHostPort(c.net.RemoteAddr().String())
+	host, _, err := net.SplitHostPort(c.RemoteAddr())
 	if err != nil {
 		return "localhost"
 	}
@@ -163,7 +166,7 @@ func (c *Conn) Host() string {
 }
 
 // RemoteAddr is the client's address.
-func (c *Conn) RemoteAddr() string { return c.net.RemoteAddr().String() }
+func (c *Conn) RemoteAddr() string { return c.client.String() }
 
 // Traffic is the number of bytes that came from the client, and went to it. Any goroutine may call it.
 func (c *Conn) Traffic() *Traffic { return &c.net.traffic }
@@ -198,6 +201,7 @@ func (c *Conn) Serve(ctx context.Context) error {
 	defer c.net.Close()
 	stop := context.AfterFunc(ctx, func() { c.net.Close() })
 	defer stop()
+	defer c.endTLS()
 	if err := c.handshake(ctx); err != nil {
 		return quiet(err)
 	}
@@ -299,8 +303,8 @@ func (c *Conn) login(ctx context.Context, h *hello) error {
 		return c.protocolError(err)
 	}
 	l := &Login{
-		User: h.user, Host: c.Host(), Account: account, OK: ok && known, UsingPassword: len(trimNul(h.auth)) > 0, TLS: c.TLS(), Connection: c.id, Addr: c.net.RemoteAddr(),
-		HandlesExpired: h.caps&mysql.ClientHandleExpiredPasswords != 0,
+		User: h.user, Host: c.Host(), Account: account, OK: ok && known, UsingPassword: len(trimNul(h.auth)) > 0, TLS: c.TLS(),
+		Connection: c.id, Addr: c.client, HandlesExpired: h.caps&mysql.ClientHandleExpiredPasswords != 0,
 	}
 	err = c.backend.Login(ctx, l)
 	if err == nil && !l.OK {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/netip"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -27,6 +28,7 @@ type fakeServer struct {
 	t        *testing.T
 	addr     string
 	tls      *tls.Config
+	proxies  []netip.Prefix
 	accounts map[string]Account
 	results  map[string]fakeResult
 	opened   chan *fakeSession
@@ -34,6 +36,8 @@ type fakeServer struct {
 	events   [][]byte // of the binary log
 	// collation is that of text in results.
 	collation uint16
+	// refusedValues is set if the last refused command has named its prepared statement.
+	refusedValues atomic.Bool
 }
 
 // fakeResult is a result set, an OK, or an error. echo makes a prepared statement answer with its own parameters; run does
@@ -65,10 +69,10 @@ type fakeSession struct {
 	inTransaction atomic.Bool
 }
 
-func startFake(t *testing.T) *fakeServer {
+func startFake(t *testing.T, proxies ...netip.Prefix) *fakeServer {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	f := &fakeServer{t: t, addr: l.Addr().String(), results: make(map[string]fakeResult),
+	f := &fakeServer{t: t, proxies: proxies, addr: l.Addr().String(), results: make(map[string]fakeResult),
 		accounts: map[string]Account{"root": {Plugin: mysql.AuthCachingSha2Password}}, opened: make(chan *fakeSession, 100)}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -97,6 +101,7 @@ func (f *fakeServer) accept(ctx context.Context, l net.Listener) {
 		}
 		n++
 		conn := NewConn(n, nc, f, slog.New(slog.DiscardHandler))
+		conn.TrustProxies(f.proxies)
 		go func() {
 			_ = conn.Serve(ctx) // failures show at the client
 			ended <- struct{}{}
@@ -244,6 +249,7 @@ const refusedCommand, delayedCommand = 777 << 10, 33 << 10
 func (s *fakeSession) ReserveCommand(_ context.Context, c LargeCommand) error {
 	switch c.Bytes >> 10 {
 	case refusedCommand >> 10:
+		s.srv.refusedValues.Store(c.Executes != nil)
 		return mysql.NewErr(mysql.ErrOutofMemory, c.Bytes)
 	case delayedCommand >> 10:
 		<-s.srv.memory

@@ -17,6 +17,8 @@ type LargeCommand struct {
 	Text []byte
 	// Prepares is set if the text is not going to run.
 	Prepares bool
+	// Executes is the prepared statement of these values, or nil.
+	Executes Statement
 }
 
 const (
@@ -34,7 +36,7 @@ func (c *Conn) readLarge(ctx context.Context, size int) (b []byte, refusal, err 
 		return nil, nil, unexpected(err)
 	}
 	begin, keep := time.Now(), c.io.limit
-	if refusal = c.session.ReserveCommand(ctx, describeCommand(head, size, false)); refusal != nil {
+	if refusal = c.session.ReserveCommand(ctx, c.describeCommand(head, size, false)); refusal != nil {
 		keep = executeHeadMax
 	}
 	waited := time.Since(begin)
@@ -42,7 +44,7 @@ func (c *Conn) readLarge(ctx context.Context, size int) (b []byte, refusal, err 
 		return b, refusal, err
 	}
 	begin = time.Now()
-	refusal = c.session.ReserveCommand(ctx, describeCommand(b, len(b), true))
+	refusal = c.session.ReserveCommand(ctx, c.describeCommand(b, len(b), true))
 	// The end of the stream lies behind the command, so the client could not be watched meanwhile.
 	if waited+time.Since(begin) >= watchAfter && c.net.hasEnded() {
 		return nil, nil, errQuit
@@ -50,10 +52,14 @@ func (c *Conn) readLarge(ctx context.Context, size int) (b []byte, refusal, err 
 	return b, refusal, nil
 }
 
-func describeCommand(b []byte, size int, arrived bool) LargeCommand {
+func (c *Conn) describeCommand(b []byte, size int, arrived bool) LargeCommand {
 	command := LargeCommand{Bytes: size, Arrived: arrived, Prepares: b[0] == mysql.ComStmtPrepare}
 	if b[0] == mysql.ComQuery || command.Prepares {
 		command.Text = b[1:]
+	} else if b[0] == mysql.ComStmtExecute {
+		if st, err := c.find(&cursor{b: b[1:]}, ""); err == nil { // or else execute reports it
+			command.Executes = st.sql
+		}
 	}
 	return command
 }

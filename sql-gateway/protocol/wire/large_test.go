@@ -34,12 +34,13 @@ func TestRefusedCommands(t *testing.T) {
 		c.put(slices.Concat([]byte{mysql.ComStmtSendLongData}, id, []byte{0, 0}, data))
 	}
 	value := binary.LittleEndian.AppendUint64(nil, math.Float64bits(2.5))
-	for _, refused := range []func(types []byte) []byte{
+	for i, refused := range []func(types []byte) []byte{
 		func(types []byte) []byte { sendLong([]byte("first")); return execute(types, padding) },
 		func(types []byte) []byte { sendLong(padding); return execute(types) },
 	} {
 		for _, typ := range []byte{mysql.TypeLonglong, mysql.TypeDouble} {
 			require.EqualValues(t, mysql.ErrOutofMemory, errorCode(refused([]byte{1, typ, 0})))
+			require.Equal(t, i == 0, f.refusedValues.Load(), "only an execution keeps its reservation while it runs")
 			require.Equal(t, []byte{1}, execute([]byte{0}, value))
 			column := c.get()
 			require.Equal(t, typ, column[len(column)-6])

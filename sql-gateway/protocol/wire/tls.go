@@ -23,6 +23,9 @@ func (c *Conn) greet(ctx context.Context) ([]byte, error) {
 	if err := c.sendGreeting(offer); err != nil {
 		return nil, err
 	}
+	if err := c.readProxyHeader(); err != nil {
+		return nil, err
+	}
 	b, err := c.io.read()
 	if err != nil || len(b) != tlsRequestSize || binary.LittleEndian.Uint32(b)&mysql.ClientSSL == 0 {
 		return b, err
@@ -50,6 +53,15 @@ func (c *Conn) startTLS(ctx context.Context, cfg *tls.Config) error {
 	c.io.r.Reset(s)
 	c.io.w = s
 	return nil
+}
+
+// endTLS announces the end of an encrypted connection. Without that, clients that use OpenSSL 3 can report a TLS error instead of a
+// lost connection.
+func (c *Conn) endTLS() {
+	if c.tls != nil {
+		c.net.timeouts.Write = 0 // CloseWrite sets a short deadline
+		_ = c.tls.CloseWrite()   // the client may be gone
+	}
 }
 
 // stream returns the stream that carries the packets: the TLS connection if there is one, and otherwise the socket.

@@ -166,6 +166,11 @@ func (a *Applier) applyBatch(ctx context.Context, changes []replica.Change) (fou
 			return false, err
 		}
 	}
+	if st.scan != nil { // it searches the snapshot, which may lack a row that the plain statement finds
+		if found, err := st.scan.apply(ctx, params, len(st.after)); found || err != nil {
+			return found, err
+		}
+	}
 	_, affected, err := st.prepared.Run(ctx, params...)
 	return affected > 0 || first.Kind == replica.Insert, err
 }
@@ -189,6 +194,10 @@ type rowsStatement struct {
 	// after lists the columns that are written, and before the columns that identify the row. Both are positions in logged,
 	// one for each placeholder.
 	after, before []int
+	// search is the WHERE clause if no unique key finds the row, and ordered is set if it prefers some matches to others.
+	search  string
+	ordered bool
+	scan    *resumedScan // nil if prepared alone finds the row
 }
 
 // statement returns the cached statement for a change. It prepares a new one if there is none or the table has been altered.
@@ -217,6 +226,9 @@ func (a *Applier) statement(c *replica.Change, rows int) (*rowsStatement, error)
 		return nil, err
 	}
 	if st.prepared, err = a.ses.Prepare(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", text, err)
+	}
+	if st.scan, err = a.newResumedScan(t, text, st.search, st.ordered); err != nil {
 		return nil, fmt.Errorf("%s: %w", text, err)
 	}
 	a.statements[key] = st
@@ -378,7 +390,8 @@ func (st *rowsStatement) where(row *replica.Row) string {
 	if st.before = append(st.before, ordered...); order != nil {
 		clause += " ORDER BY " + strings.Join(order, ", ")
 	}
-	return clause + " LIMIT 1"
+	st.search, st.ordered = clause+" LIMIT 1", order != nil
+	return st.search
 }
 
 // exactSetCondition compares all 64 bits of a SET. Without the cast, a SET and a number are compared as DOUBLE.

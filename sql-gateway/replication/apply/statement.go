@@ -88,9 +88,16 @@ func (a *Applier) translate(
 	if err != nil {
 		return nil, "", a.describeStatementError(ctx, st, text, err)
 	}
-	if create, ok := node.(*program.CreateStmt); ok && create.Kind == program.Event && create.Status != "DISABLED" &&
-		(!create.Alters || create.Status != "") {
-		create.Status = "SLAVESIDE_DISABLED" // the event's effects are replicated from the source
+	if create, ok := node.(*program.CreateStmt); ok && create.Kind == program.Event {
+		switch {
+		case create.Status == "SLAVESIDE_DISABLED" && st.Standby && st.Source.Scree:
+			create.Status = "DISABLED" // a switch enables all events that have the other status
+		case create.Status != "DISABLED" && (!create.Alters || create.Status != ""):
+			create.Status = "SLAVESIDE_DISABLED" // the event's effects are replicated from the source
+		}
+		if st.Source.Scree {
+			create.Zone = schema.EventZone(text)
+		}
 	}
 	return s, names.rewriteText(text, a.ses.SQLMode()), nil
 }
@@ -158,6 +165,7 @@ func (a *Applier) configureForStatement(st *replica.Statement) error {
 	}
 	a.ses.Configure(vars, location)
 	a.ses.SetDatabase(st.DB)
+	a.ses.SetInvoker(st.User, st.Host, st.Source.Scree)
 	return nil
 }
 

@@ -16,8 +16,8 @@ import (
 type Client struct {
 	// Variable returns a user variable of the connection, and false if it is NULL.
 	Variable func(name string) (string, bool)
-	// Library is the connection attribute _client_name.
-	Library string
+	// Library and Version are the connection attributes _client_name and _client_version.
+	Library, Version string
 	// Registered reports whether the client has sent COM_REGISTER_SLAVE.
 	Registered bool
 }
@@ -48,11 +48,13 @@ func (c Client) Request(req *wire.DumpRequest, log changes.Log) (*Request, error
 	out := &Request{
 		ByGTID: req.GTIDs != nil, File: req.File, Offset: req.Position,
 		NonBlocking: req.Flags&wire.DumpNonBlocking != 0, HeartbeatV2: req.Flags&wire.DumpHeartbeatV2 != 0,
+		HeartbeatTime: c.option("scree_heartbeat_time") == "1",
 	}
 	if c.option("mariadb_slave_capability") != "" {
 		out.HeartbeatV2 = false // in MariaDB's protocol, the same flag asks for ANNOTATE_ROWS events
 		out.MariaDB = !out.ByGTID && c.isMariaDBServer()
 	}
+	out.Vectors = c.vectorForm(out.MariaDB)
 	if nanos, err := strconv.ParseFloat(c.option("source_heartbeat_period", "master_heartbeat_period"), 64); err == nil {
 		out.Heartbeat = time.Duration(nanos)
 	}

@@ -28,9 +28,13 @@ type Request struct {
 	Heartbeat time.Duration
 	// HeartbeatV2 selects the heartbeat format that supports positions above 32 bits.
 	HeartbeatV2 bool
+	// HeartbeatTime asks for heartbeats with the time before which all transactions have been sent. That time stands still while
+	// the log is stalled. MySQL's heartbeats have none.
+	HeartbeatTime bool
 	// Checksum is set if the reader expects a checksum on the first event, which precedes the format description.
 	Checksum bool
 	MariaDB  bool
+	Vectors  VectorForm
 }
 
 // Replica holds the values that a replica reports about itself.
@@ -75,7 +79,7 @@ type dump struct {
 // Serve runs a binlog dump: it sends the requested events to sink until ctx is done, or until a non-blocking dump reaches the end
 // of the log.
 func Serve(ctx context.Context, log changes.Log, source Source, req *Request, sink Sink) error {
-	d := &dump{Writer: Writer{Source: source, MariaDB: req.MariaDB}, log: log, req: req, sink: sink}
+	d := &dump{Writer: Writer{Source: source, MariaDB: req.MariaDB, Vectors: req.Vectors}, log: log, req: req, sink: sink}
 	if err := d.begin(ctx); err != nil {
 		return err
 	}
@@ -356,6 +360,12 @@ func (d *dump) rotate(t *changes.Transaction) error {
 func (d *dump) heartbeat() error {
 	name := FileName(d.at.File)
 	e, b := event{typ: eventHeartbeat, end: d.at.Offset}, beginEvent(nil)
+	if d.req.HeartbeatTime {
+		e.seconds = 1 // nothing is known; 0 would mean that the source sends no times
+		if complete := d.reader.Complete(); complete != 0 && d.ahead == nil {
+			e.seconds = uint32(tso.Time(complete).Unix())
+		}
+	}
 	if d.req.HeartbeatV2 { // fields of type, length and value, terminated by type 0
 		e.typ = eventHeartbeatV2
 		b = appendString(append(b, 1), name)

@@ -160,6 +160,24 @@ func TestIdleDumpSendsHeartbeats(t *testing.T) {
 	require.Equal(t, "\x01\x0dbinlog.000002\x02\x03\xfc\xec\x02\x00", string(last[headerSize:len(last)-checksumSize]))
 }
 
+// A heartbeat has the time up to which the log is complete, not the present, and only for a reader that asks for it.
+func TestHeartbeatTime(t *testing.T) {
+	for asks, want := range map[bool]uint32{false: 0, true: 1_800_000_009} {
+		log := testLog(t)
+		log.Resolve(tso.At(time.Unix(1_800_000_009, 0)))
+		ctx, cancel := context.WithCancel(t.Context())
+		r := new(recordingSink)
+		r.onFlush = func() {
+			if last := r.events[len(r.events)-1]; last[4] == eventHeartbeat {
+				require.Equal(t, want, binary.LittleEndian.Uint32(last))
+				cancel()
+			}
+		}
+		req := &Request{Offset: magicSize, Heartbeat: time.Millisecond, HeartbeatTime: asks, Checksum: true}
+		require.ErrorIs(t, Serve(ctx, log, testSource, req, r), context.Canceled)
+	}
+}
+
 // busyLog is the log of a cluster that never stops committing. State waits for the log's writer, so it always finds a new
 // transaction.
 type busyLog struct {

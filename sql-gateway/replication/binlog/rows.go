@@ -27,6 +27,7 @@ const rowsEventSize = 8192
 type rowEvents struct {
 	tableMaps map[*schema.Table]*tableMap
 	mariaDB   bool
+	vectors   VectorForm
 	emit      func(typ byte, body []byte) error
 
 	used    map[*schema.Table]*tableMap // the results of tableMapOf
@@ -105,7 +106,7 @@ func (r *rowEvents) tableMapOf(t *schema.Table) *tableMap {
 	}
 	m := r.tableMaps[t]
 	if m == nil {
-		m = newTableMap(t, r.mariaDB)
+		m = newTableMap(t, r.mariaDB, r.vectors)
 		r.tableMaps[t] = m
 	}
 	for _, other := range r.used {

@@ -31,15 +31,16 @@ const (
 
 // tableMap holds the TABLE_MAP event of a table and the encodings of its columns.
 type tableMap struct {
-	table  *schema.Table
-	fields []field
+	table   *schema.Table
+	fields  []field
+	vectors VectorForm
 	// body is the body of the TABLE_MAP event.
 	body []byte
 }
 
 // newTableMap returns the tableMap of t. It omits the hidden columns of expression indexes, which no statement can reference.
-func newTableMap(t *schema.Table, mariaDB bool) *tableMap {
-	m := &tableMap{table: t}
+func newTableMap(t *schema.Table, mariaDB bool, vectors VectorForm) *tableMap {
+	m := &tableMap{table: t, vectors: vectors}
 	for i, c := range t.Columns {
 		if c.Hidden {
 			continue
@@ -75,7 +76,7 @@ func (f *tableMap) appendMap(dst []byte) []byte {
 	dst = appendLength(dst, uint64(len(f.fields)))
 	var meta []byte
 	for _, c := range f.fields {
-		dst = append(dst, c.typ)
+		dst = append(dst, f.vectors.columnType(c.typ))
 		meta = append(meta, c.meta...)
 	}
 	dst = append(appendLength(dst, uint64(len(meta))), meta...)

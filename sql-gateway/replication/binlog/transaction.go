@@ -23,6 +23,7 @@ type Writer struct {
 	Source
 	// MariaDB selects the encoding for MariaDB replicas; see mariadb.go.
 	MariaDB bool
+	Vectors VectorForm
 	// First is the sequence number of the first transaction in the current file.
 	First uint64
 
@@ -109,7 +110,7 @@ func (tx *transaction) writeBody(ctx context.Context) error {
 			return err
 		}
 		tx.depends.serial = true
-		text := withDefiner(s)
+		text := tx.Vectors.statement(withDefiner(s))
 		if tx.MariaDB && s.Accounts {
 			text = noopStatement + strings.Repeat(" ", max(0, len(text)-len(noopStatement)))
 		}
@@ -131,7 +132,7 @@ func (tx *transaction) writeRows(ctx context.Context) error {
 	if tx.tableMaps == nil || len(tx.tableMaps) > maxTableMaps {
 		tx.tableMaps = make(map[*schema.Table]*tableMap)
 	}
-	events := rowEvents{tableMaps: tx.tableMaps, mariaDB: tx.MariaDB, free: tx.events}
+	events := rowEvents{tableMaps: tx.tableMaps, mariaDB: tx.MariaDB, vectors: tx.Vectors, free: tx.events}
 	events.emit = func(typ byte, body []byte) error {
 		return tx.writeEvent(typ, 0, func(b []byte) []byte { return append(b, body...) })
 	}

@@ -122,6 +122,8 @@ type Reader interface {
 	Next(ctx context.Context) (*Transaction, error)
 	// Ready reports, without I/O, whether the next transaction is known to be in the log, so that Next does not wait for it.
 	Ready() bool
+	// Complete returns, without I/O, a timestamp up to which Next has returned all transactions, or 0 if it knows of none.
+	Complete() uint64
 	Close()
 }
 

@@ -28,6 +28,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 func TestMain(m *testing.M) {
@@ -136,10 +137,7 @@ func (r *fixture) startWriter(s *changes.Store) (stop func()) {
 
 func (r *fixture) exec(statements ...string) {
 	r.Helper()
-	for _, s := range statements {
-		_, err := r.db.Exec(s)
-		require.NoError(r, err, s)
-	}
+	sqltest.Exec(r, r.db, statements...)
 }
 
 func text(t *schema.Table, vals []datum.Datum) string {
@@ -468,7 +466,8 @@ func TestAccountStatementsAreLoggedWithHashes(t *testing.T) {
 		"CREATE USER `joe`@`%` " + plugin + " <hash>, `ann`@`localhost` " + plugin + " PASSWORD EXPIRE NEVER",
 		"ALTER USER `joe`@`%` " + plugin + " <hash>", "ALTER USER `joe`@`%` " + plugin + " <hash>", "ALTER USER `joe`@`%` ACCOUNT LOCK",
 		"CREATE ROLE `reader`@`%`", "GRANT SELECT, INSERT ON `test`.* TO `reader`@`%`",
-		"GRANT BACKUP_ADMIN ON *.* TO `joe`@`%` WITH GRANT OPTION",
+		"GRANT /*T! RESTORE_ADMIN, */ USAGE ON *.* TO `joe`@`%`",
+		"GRANT BACKUP_ADMIN, /*T! RESTORE_ADMIN, */ USAGE ON *.* TO `joe`@`%` WITH GRANT OPTION",
 		"GRANT reader TO joe WITH ADMIN OPTION", "SET DEFAULT ROLE reader TO joe", "REVOKE INSERT ON test.* FROM reader",
 		"REVOKE ALL PRIVILEGES, GRANT OPTION FROM joe",
 		"REVOKE SELECT ON `test`.* FROM `reader`@`%`", "REVOKE ALL PRIVILEGES, GRANT OPTION FROM `joe`@`%`",

@@ -173,6 +173,16 @@ func (r *logReader) Ready() bool {
 	return r.next < r.s.known.Next
 }
 
+// Complete implements Reader.
+func (r *logReader) Complete() uint64 {
+	r.s.mu.Lock()
+	defer r.s.mu.Unlock()
+	if r.next < r.s.known.Next {
+		return 0
+	}
+	return r.s.known.TS
+}
+
 // load reads the segment of the next transaction. Except on the first read, that transaction is the first in its segment.
 func (r *logReader) load(ctx context.Context) (*segment, uint64, error) {
 	if r.seg == nil {

@@ -37,8 +37,8 @@ func TestSchemaChangesAreGeneratedFromDefinitions(t *testing.T) {
 		{"CREATE INDEX IF NOT EXISTS i ON orders (a, id)", alter + "ADD KEY i (a,id)"},
 		{"ALTER TABLE orders DROP a", alter + "DROP KEY i, DROP COLUMN a, ADD KEY i (id)"},
 		{"SET time_zone = 'Europe/Berlin'; ALTER TABLE orders MODIFY ts DATETIME; SET time_zone = 'UTC'",
-			"TRUNCATE TABLE Orders | " + alter + "CHANGE COLUMN ts ts datetime DEFAULT NULL | Orders ->1,.*:00:00"},
-		{"ALTER TABLE orders DROP ts, ADD u BINARY(36) DEFAULT (UUID())", "TRUNCATE TABLE Orders | " + alter +
+			"TRUNCATE TABLE Orders /* reload */ | " + alter + "CHANGE COLUMN ts ts datetime DEFAULT NULL | Orders ->1,.*:00:00"},
+		{"ALTER TABLE orders DROP ts, ADD u BINARY(36) DEFAULT (UUID())", "TRUNCATE TABLE Orders /* reload */ | " + alter +
 			"DROP COLUMN ts, ADD COLUMN u binary(36) DEFAULT NULL | " +
 			alter + "MODIFY COLUMN u binary(36) DEFAULT (uuid()) | Orders ->1,.*"},
 		{"SET timestamp = 1800000000.25; ALTER TABLE orders ADD n TIMESTAMP(2) DEFAULT NOW(2); SET timestamp = 0",
@@ -64,6 +64,21 @@ func TestSchemaChangesAreGeneratedFromDefinitions(t *testing.T) {
 		quote := strings.NewReplacer(".*", `\E.*\Q`)
 		require.Regexp(t, `^\Q`+quote.Replace(c[1])+`\E$`, r.logged(c[0]), c[0])
 	}
+}
+
+// A replica must not give the values of deleted rows again, although the log has only the remaining ones.
+func TestRecoveredTableKeepsItsCounter(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t, 1)
+	defer r.startWriter(r.log)()
+	r.logged("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO t VALUES (1), (70000); DELETE FROM t WHERE id > 1;" +
+		"DROP TABLE t")
+	logged := r.logged("RECOVER TABLE t")
+	_, option, _ := strings.Cut(logged, "AUTO_INCREMENT=")
+	var next int
+	_, err := fmt.Sscan(option, &next)
+	require.NoError(t, err, logged)
+	require.Greater(t, next, 70000)
 }
 
 // A reload that is larger than a segment follows its statements, and is readable from any of them.

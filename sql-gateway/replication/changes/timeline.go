@@ -30,6 +30,9 @@ type SchemaChange struct {
 	Restart bool `json:"restart,omitempty"`
 }
 
+// ReloadMark ends a TRUNCATE TABLE whose rows return in the next transaction of rows. Until then a replica lacks older data.
+const ReloadMark = " /* reload */"
+
 // Replay is how replicas repeat a schema change: statements, followed by at most one transaction of rows.
 type Replay struct {
 	Statements []*Statement `json:"statements,omitempty"`

@@ -265,6 +265,7 @@ func (a *applier) markApplied(j *job) {
 		a.inFlight = a.inFlight[1:]
 		a.bytes -= first.size
 		a.low.Seq, a.low.File, a.low.Pos, a.low.Rows, a.last = first.End.Seq, first.End.File, first.End.Pos, 0, first.Time
+		a.low.Reloading = first.End.Reloading
 		a.addGTID(first.GTID)
 	}
 	a.failAtLimit()

@@ -12,6 +12,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/sqlquote"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -49,6 +51,8 @@ type assembler struct {
 	// caseSensitive is set if the source has lower_case_table_names = 0.
 	caseSensitive bool
 	defaultEngine string // see Statement.DefaultEngine
+	standby       bool   // see Statement.Standby
+	reloading     string // see Position.Reloading
 	// inXA is set in an XA transaction, whose ID is xid. excludedXA has the IDs of prepared ones without replicated changes.
 	inXA       bool
 	xid        string
@@ -72,7 +76,7 @@ type target struct {
 
 func newAssembler(f *Filter, ignore []uint32, from Position, partBytes int) *assembler {
 	return &assembler{
-		filter: f, ignore: ignore, file: from.File, applied: from.Rows, partBytes: partBytes,
+		filter: f, ignore: ignore, file: from.File, applied: from.Rows, reloading: from.Reloading, partBytes: partBytes,
 		tables: make(map[*replication.TableMapEvent]*target), excludedXA: make(map[string]bool),
 	}
 }
@@ -187,11 +191,26 @@ func (a *assembler) end(h *replication.EventHeader) *Transaction {
 	}
 	clear(a.tables)
 	a.annotation, a.userVariables = annotation{}, nil
-	t.End.File, t.End.Pos = a.file, h.LogPos
+	a.trackReload(t)
+	t.End.File, t.End.Pos, t.End.Reloading = a.file, h.LogPos, a.reloading
 	if t.ID = t.GTID; t.ID == "" {
 		t.ID = fmt.Sprintf("%s:%d", a.file, h.LogPos)
 	}
 	return t
+}
+
+// trackReload updates a.reloading for a complete transaction. Only schema changes come between a reload's TRUNCATE and its rows.
+func (a *assembler) trackReload(t *Transaction) {
+	switch st := t.Statement; {
+	case !t.defines:
+		a.reloading = ""
+	case st != nil && st.Source.Scree:
+		table, isTruncate := strings.CutPrefix(st.Text, "TRUNCATE TABLE ")
+		table, isMarked := strings.CutSuffix(table, changes.ReloadMark)
+		if table = sqlquote.Identifier(st.DB) + "." + table; isTruncate && isMarked && !strings.Contains(a.reloading, table) {
+			a.reloading = strings.TrimPrefix(a.reloading+", "+table, ", ")
+		}
+	}
 }
 
 // refuse marks the open transaction as one that cannot be applied. Its remaining events are still read, so that it can be skipped.

@@ -47,6 +47,7 @@ type Channel struct {
 
 	Filter Filter `json:"filter"`
 	// SourceExpiresRows is set if the source was a Scree cluster at the last connection. Its log has the deletions of its TTL jobs.
+	// A channel that is created without an address has it until its first connection, and so protects tables that are being copied.
 	SourceExpiresRows bool `json:"source_expires_rows,omitempty"`
 
 	// Run is set if the channel should be running. Generation increases with each start. A failure applies to one generation, so a
@@ -159,7 +160,7 @@ func (e *Edit) SetPosition(name string, at Position) error {
 	if _, err := e.removeProgress(name); err != nil {
 		return err
 	}
-	at.Rows, at.Last = 0, fingerprint{}
+	at.Rows, at.Reloading, at.Last = 0, "", fingerprint{}
 	return e.putProgress(name, progress{Low: at, Epoch: e.txn.StartTS()})
 }
 

@@ -31,6 +31,14 @@ func configureSession(conn *client.Conn) error {
 	return nil
 }
 
+// configureScreeDump is configureSession for reading the log of a Scree cluster, which can put a time in its heartbeats.
+func configureScreeDump(conn *client.Conn) error {
+	if _, err := conn.Execute("SET @scree_heartbeat_time = 1"); err != nil {
+		return err
+	}
+	return configureSession(conn)
+}
+
 // sourceConn is a connection for queries to the source. It keeps its first error, after which queries have no rows.
 type sourceConn struct {
 	conn *client.Conn // nil if it has failed to connect

@@ -8,7 +8,8 @@ import (
 
 // A statement names the user who has run it at the source, or is refused.
 func TestStatementsNameTheirInvoker(t *testing.T) {
-	invoker := readVariables([]byte("\x0b\x03app\x01h"), Version{}).invoker
+	v := readVariables([]byte("\x0b\x03app\x01h"), Version{})
+	invoker := accountName(v.User, v.Host)
 	for text, want := range map[string]string{
 		"alter event e comment 'x'":                                   "alter DEFINER=`app`@`h` event e comment 'x'",
 		"ALTER DEFINER=CURRENT_USER() EVENT e DO SELECT current_user": "ALTER DEFINER=`app`@`h` EVENT e DO SELECT current_user",

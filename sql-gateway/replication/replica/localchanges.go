@@ -9,6 +9,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
+// StandbyChannel is the name of the channel with which a standby cluster follows its primary.
+const StandbyChannel = "standby"
+
+// PartlyReloaded precedes Position.Reloading at the end of the Replica_SQL_Running_State of a stopped channel.
+const PartlyReloaded = "only a part of the reload of "
+
+// MadeWritable is the verb of the warning that super_read_only has been turned off.
+const MadeWritable = "SET GLOBAL super_read_only = 0"
+
 // WarnOfLocalChange stores a warning on each channel that replicates one of the tables or databases that a local statement replaces
 // or removes; the zero name means all databases. Call it before the statement takes effect, so that neither a crash nor a partial
 // failure can lose the warning.

@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	driver "github.com/go-sql-driver/mysql"
@@ -43,12 +44,13 @@ type Options struct {
 }
 
 // Manager runs the replication channels that this gateway leads. The goroutine that calls Run owns running and cluster. Other
-// goroutines may only call Wake. Each running channel has its own goroutine.
+// goroutines may only call Wake and Known. Each running channel has its own goroutine.
 type Manager struct {
 	o       Options
 	wake    chan struct{}
 	running map[string]*runner
 	cluster uint64 // cluster ID; 0 until it is known
+	known   atomic.Pointer[[]Status]
 }
 
 // NewManager returns a Manager. Call Run to start it.
@@ -65,6 +67,14 @@ func (m *Manager) Wake() {
 	case m.wake <- struct{}{}:
 	default:
 	}
+}
+
+// Known returns, without I/O, the status of all channels as the manager last read it. The caller must not change it.
+func (m *Manager) Known() []Status {
+	if list := m.known.Load(); list != nil {
+		return *list
+	}
+	return nil
 }
 
 // Run runs channels until ctx is done.
@@ -90,8 +100,11 @@ func (m *Manager) Run(ctx context.Context) {
 // reconcile starts the channels that should run on this gateway and stops the others.
 func (m *Manager) reconcile(ctx context.Context) error {
 	list, err := Statuses(ctx, m.o.Client)
-	if err != nil || len(list)+len(m.running) == 0 {
+	if err != nil {
 		return err
+	}
+	if m.known.Store(&list); len(list)+len(m.running) == 0 {
+		return nil
 	}
 	if m.cluster == 0 {
 		if m.cluster, err = m.o.Cluster(ctx); err != nil {
@@ -124,16 +137,21 @@ func (m *Manager) reconcile(ctx context.Context) error {
 			return err
 		}
 		if leads {
-			m.start(ctx, s.Channel)
+			m.start(ctx, s)
 		}
 	}
 	return nil
 }
 
-func (m *Manager) start(ctx context.Context, ch *Channel) {
-	r := &runner{m: m, ch: ch, ended: make(chan struct{})}
+func (m *Manager) start(ctx context.Context, s *Status) {
+	ch := *s.Channel // the runner changes it, and Known shares the original
+	r := &runner{m: m, ch: &ch, ended: make(chan struct{})}
+	r.state = State{Gateway: m.o.ID, Generation: s.Channel.Generation, Complete: s.State.Complete}
+	if s.State.Generation == ch.Generation { // only the gateway is new, so the source stays known while it reconnects
+		r.state.ServerID, r.state.ServerUUID = s.State.ServerID, s.State.ServerUUID
+	}
 	ctx, r.cancel = context.WithCancelCause(ctx)
-	m.running[ch.Name] = r
+	m.running[r.ch.Name] = r
 	go r.loop(ctx)
 }
 

@@ -20,6 +20,8 @@ type Position struct {
 	GTIDs string `json:"gtids,omitempty"`
 	// Rows is the number of applied row changes of the next transaction. A large transaction is applied in parts.
 	Rows int `json:"rows,omitempty"`
+	// Reloading lists the quoted tables that a reload has emptied, and whose rows are not all applied; see changes.ReloadMark.
+	Reloading string `json:"reloading,omitempty"`
 	// Last identifies the latest applied transaction or part. In a low-water mark, that may be beyond the position.
 	Last fingerprint `json:"last,omitzero"`
 }
@@ -74,6 +76,15 @@ func readProgress(ctx context.Context, txn *kvclient.Txn, name string) (progress
 	})
 	all.Done = appliedAfter(all.Done, all.Low.Seq)
 	return all, err
+}
+
+// applied returns the low-water mark, without what it says about an incomplete next transaction if that is in Done.
+func (p *progress) applied() Position {
+	at := p.Low
+	if slices.ContainsFunc(p.Done, func(t appliedTxn) bool { return t.Seq == at.Seq+1 }) {
+		at.Rows, at.Reloading = 0, ""
+	}
+	return at
 }
 
 // appliedAfter returns the elements of list with a sequence number above seq.

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"reflect"
@@ -56,7 +57,6 @@ const (
 func (r *runner) loop(ctx context.Context) {
 	defer close(r.ended)
 	log := r.m.o.Logger.With("channel", r.ch.Name, "source", r.ch.Addr())
-	r.state = State{Gateway: r.m.o.ID, Generation: r.ch.Generation}
 	log.Info("replication started")
 	for attempt := 0; ctx.Err() == nil; attempt++ {
 		connected := false
@@ -288,6 +288,13 @@ func (r *runner) handleStreamError(ctx context.Context, a *applier, err error) e
 	if derr := a.drain(ctx); derr != nil {
 		return derr
 	}
+	low, last, _ := a.position()
+	if low.Seq > r.saved && !r.verifier.busy() { // a statement's own record does not say that it has ended
+		if serr := a.save(ctx, r.edit(ctx)); serr != nil {
+			return serr
+		}
+	}
+	r.state.advance(last)
 	var (
 		refused *sqlerr.Error
 		bug     *executor.PanicError
@@ -346,6 +353,10 @@ func (r *runner) tick(ctx context.Context, a *applier, stream Stream) error {
 	}
 	if inFlight > 0 && !last.IsZero() {
 		r.state.Behind = max(now.Sub(last), 0)
+	}
+	r.state.advance(last)
+	if complete, idle := stream.Idle(); idle && inFlight == 0 {
+		r.state.advance(cmp.Or(complete, now))
 	}
 	if !verifying && inFlight == 0 && low.Seq > r.saved && now.Sub(r.savedAt) > saveInterval {
 		if err := a.drain(ctx); err != nil {

@@ -17,7 +17,8 @@ import (
 // changeSource runs CHANGE REPLICATION SOURCE. A new host or log position replaces the stored replication position.
 func (c control) changeSource(edit *Edit, stmt *dialect.ReplicationStmt) error {
 	ch, err := edit.Get(stmt.Channel)
-	if errors.Is(err, ErrNoChannel) {
+	created := errors.Is(err, ErrNoChannel)
+	if created {
 		ch = &Channel{Name: stmt.Channel, Port: 3306, ConnectRetry: 60, Heartbeat: 30, ServerID: rand.Uint32() | 1<<31}
 	} else if err != nil {
 		return err
@@ -38,6 +39,9 @@ func (c control) changeSource(edit *Edit, stmt *dialect.ReplicationStmt) error {
 	}
 	if err := set.check(); err != nil {
 		return err
+	}
+	if created {
+		ch.SourceExpiresRows = ch.Host == ""
 	}
 	if at != before {
 		action := fmt.Sprintf("CHANGE REPLICATION SOURCE replaced the position %s:%d", before.File, before.Pos)

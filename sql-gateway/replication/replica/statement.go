@@ -21,7 +21,7 @@ func (a *applier) runStatement(ctx context.Context, j *job) error {
 	if !accepted {
 		w.written = w.stored
 		recorded, record := false, w.record(func(p *progress) {
-			p.Accepted, p.Job = j.ID, j.Statement.Job
+			p.Accepted, p.Job, p.Low.Reloading = j.ID, j.Statement.Job, j.End.Reloading
 			p.Low.Last.advance(j.End.Last)
 		})
 		warned, warn := 0, func(ctx context.Context, txn KV) error { return storeFindings(ctx, txn, a.ch.Name, j.Transaction) }

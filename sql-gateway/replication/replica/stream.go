@@ -24,6 +24,9 @@ type Stream interface {
 	Next(ctx context.Context) (*Transaction, error)
 	// Read returns the position up to which the log has been read.
 	Read() Position
+	// Idle reports whether the last event was a heartbeat. Next has then returned all transactions before the time complete, which
+	// is zero if the source does not send it.
+	Idle() (complete time.Time, idle bool)
 	// Server returns the source's server_id, and its server_uuid if it has one.
 	Server() (id uint32, uuid string)
 	// ExpiresRows reports whether the source deletes the expired rows of tables with a TTL.
@@ -40,7 +43,7 @@ type Dial func(ctx context.Context, ch *Channel, from Position) (Stream, error)
 const eventsAhead = 256
 
 // logStream is the Stream of a MySQL or MariaDB server. One goroutine calls Next and owns the assembler, delivered and ready. mu
-// guards read, so that other goroutines may call Read.
+// guards read and heartbeat, so that other goroutines may call Read and Idle.
 type logStream struct {
 	syncer *replication.BinlogSyncer
 	events *decoder
@@ -57,7 +60,8 @@ type logStream struct {
 
 	mu        sync.Mutex
 	read      Position
-	delivered Position // position at the end of the last transaction
+	heartbeat *replication.EventHeader // nil unless it was the last event
+	delivered Position                 // position at the end of the last transaction
 
 	ready []*Transaction // complete, but not yet returned by Next
 }
@@ -91,6 +95,8 @@ func DialSource(log *slog.Logger, partBytes int, salt uint32) Dial {
 		}
 		if server.maria {
 			cfg.Flavor, cfg.FillZeroLogPos = binlog.MariaDBFlavor, true
+		} else if server.scree {
+			cfg.Option = configureScreeDump
 		}
 		byGTID, last := server.maria && from.GTIDs != "" || ch.AutoPosition, from.Last
 		found, err := logCheck{cfg: cfg, from: from, byPos: !byGTID}.run(ctx, server)
@@ -102,7 +108,7 @@ func DialSource(log *slog.Logger, partBytes int, salt uint32) Dial {
 			syncer: newSyncer(cfg), assembler: *newAssembler(&ch.Filter, ch.IgnoreServers, from, partBytes),
 			ch: ch, log: log.With("channel", ch.Name), server: server, read: from, delivered: from, skipped: make(map[object]bool),
 		}
-		s.caseSensitive, s.defaultEngine = server.caseSensitive, server.defaultEngine
+		s.caseSensitive, s.defaultEngine, s.standby = server.caseSensitive, server.defaultEngine, ch.Name == StandbyChannel
 		s.fingerprints.current = fingerprint{Seq: last.Seq, ServerID: server.id, ServerUUID: server.uuid}
 		if found {
 			s.fingerprints.verified = last
@@ -186,11 +192,7 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 			return nil, err
 		}
 		if _, idle := e.Event.(*replication.HeartbeatEvent); idle {
-			if !s.server.scree { // nothing else has the position after the transactions that a dump by GTID has left out
-				s.mu.Lock()
-				s.read.Pos = max(s.read.Pos, e.Header.LogPos)
-				s.mu.Unlock()
-			}
+			s.noteHeartbeat(e.Header)
 			if at := s.Read(); at != s.delivered && s.open == nil { // for example, after a rotation to a new file
 				s.delivered = at
 				return s.end(&replication.EventHeader{LogPos: at.Pos}), nil
@@ -200,7 +202,7 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 		t := s.add(e)
 		s.ready, s.parts = s.parts, nil
 		s.mu.Lock()
-		s.read.File = s.file
+		s.read.File, s.heartbeat = s.file, nil
 		if e.Header.LogPos > 0 {
 			s.read.Pos = e.Header.LogPos
 		}
@@ -215,6 +217,15 @@ func (s *logStream) Next(ctx context.Context) (*Transaction, error) {
 			s.fingerprints.stamp(t)
 		}
 	}
+}
+
+func (s *logStream) noteHeartbeat(h *replication.EventHeader) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.server.scree { // nothing else has the position after the transactions that a dump by GTID has left out
+		s.read.Pos = max(s.read.Pos, h.LogPos)
+	}
+	s.heartbeat = h
 }
 
 // resolveSystemZone replaces the time zone SYSTEM of a statement, because the gateway's system may have another zone than the
@@ -243,6 +254,16 @@ func (s *logStream) Read() Position {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.read
+}
+
+// Idle implements Stream.
+func (s *logStream) Idle() (complete time.Time, idle bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.heartbeat != nil && s.heartbeat.Timestamp != 0 {
+		complete = time.Unix(int64(s.heartbeat.Timestamp), 0)
+	}
+	return complete, s.heartbeat != nil
 }
 
 // Server implements Stream.

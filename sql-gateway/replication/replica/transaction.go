@@ -55,6 +55,8 @@ type Statement struct {
 	DropsIfExists bool
 	// CaseSensitive is set if the source has lower_case_table_names = 0, so that t and T are different tables there.
 	CaseSensitive bool
+	// Standby is set if the channel is StandbyChannel.
+	Standby bool
 	// DefaultEngine is the global default_storage_engine of the source. It is empty for InnoDB.
 	DefaultEngine string
 	// CurrentEngine is the storage engine that the table has at the source now, in lower case. It is set only for a CREATE TABLE or
@@ -99,8 +101,9 @@ type Variables struct {
 	// TruncatesFractions is set if fractional seconds that do not fit are cut off instead of rounded.
 	TruncatesFractions bool
 	Time               time.Time
+	// User and Host are the account that CURRENT_USER stands for. MySQL logs them only if the statement depends on it.
+	User, Host string
 
-	invoker      string // the quoted account that CURRENT_USER stands for; logged only if the statement depends on it
 	mariaDBModes uint64 // MariaDB's bits of sql_mode
 	micros       int    // the fraction of Time
 	// uncommitted marks the start or the rollback of an ALTER TABLE that MariaDB logs in two phases.

@@ -73,8 +73,7 @@ func readVariables(b []byte, source Version) Variables {
 		if code == invokerCode || code == databasesCode {
 			rest := skipNames(code, b)
 			if code == invokerCode && rest != nil {
-				user, host := b[1:1+int(b[0])], b[2+int(b[0]):len(b)-len(rest)]
-				v.invoker = accountName(string(user), string(host))
+				v.User, v.Host = string(b[1:1+int(b[0])]), string(b[2+int(b[0]):len(b)-len(rest)])
 			}
 			b = rest
 			continue

@@ -120,6 +120,8 @@ func storageError(err error) *mysql.SQLError {
 		return sqlerr.Errorf(sqlerr.CodePDTimeout, "PD server timeout: %s", err)
 	case errors.Is(err, liveness.ErrEnded):
 		return sqlerr.Errorf(mysql.ErrLockDeadlock, "Transaction aborted: %s; try restarting transaction", liveness.ErrEnded)
+	case errors.Is(err, kvclient.ErrLockLost):
+		return sqlerr.Errorf(mysql.ErrLockDeadlock, "Transaction aborted: %s; try restarting transaction", kvclient.ErrLockLost)
 	case transaction.Aborts(err):
 		return mysql.NewErr(mysql.ErrLockDeadlock)
 	case errors.Is(err, kvclient.ErrLockNoWait):

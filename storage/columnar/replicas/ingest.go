@@ -23,7 +23,7 @@ type Ingestion struct {
 	Start, End []byte
 	// Scan has the columns to build.
 	Scan *tipb.TableScan
-	// Columns is nil, or has these columns of Pairs.
+	// Deprecated: Columns is ignored. It remains because the released Go API exposes this type.
 	Columns []arrow.Array
 }
 
@@ -48,7 +48,7 @@ func (m *Manager) BuildFrom(ctx context.Context, in Ingestion, ingest func() err
 	if failed == nil {
 		failed = m.guarded(func() error {
 			defer t.pacer.release()
-			return b.LoadIngested(ctx, in.Pairs, in.Columns, columnar.LoadOptions{Columns: t.columns, Pacer: &t.pacer})
+			return b.LoadIngested(ctx, in.Pairs, columnar.LoadOptions{Columns: t.columns, Pacer: &t.pacer})
 		})
 	}
 	if failed != nil {

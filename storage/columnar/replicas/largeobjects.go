@@ -105,10 +105,10 @@ func (m *Manager) hasShortRows(ctx context.Context, space KeySpace, start []byte
 // withoutLongJSON omits the JSON columns of an ingestion whose rows are long.
 func (in Ingestion) withoutLongJSON() Ingestion {
 	columns := in.Scan.GetColumns()
-	if !slices.ContainsFunc(columns, isJSON) || areShort(in.Pairs) || hasVectors(columns) || len(in.Columns) > len(columns) {
+	if !slices.ContainsFunc(columns, isJSON) || areShort(in.Pairs) || hasVectors(columns) {
 		return in
 	}
 	scan := *in.Scan
-	in.Scan, scan.Columns, in.Columns = &scan, without(columns, columns, isJSON), without(in.Columns, columns, isJSON)
+	in.Scan, scan.Columns = &scan, without(columns, columns, isJSON)
 	return in
 }

@@ -3,8 +3,6 @@ package replicas
 import (
 	"testing"
 
-	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
 
@@ -14,14 +12,11 @@ import (
 
 func TestIngestionOmitsJSONOfLongRows(t *testing.T) {
 	columns := []*tipb.ColumnInfo{{Tp: column.TypeJSON}, {Tp: column.TypeLongLong}}
-	in := Ingestion{
-		Pairs: new(kvbatch.Pairs), Scan: &tipb.TableScan{Columns: columns}, Columns: []arrow.Array{new(array.Binary), new(array.Int64)},
-	}
+	in := Ingestion{Pairs: new(kvbatch.Pairs), Scan: &tipb.TableScan{Columns: columns}}
 	in.Pairs.Append([]byte("a"), make([]byte, shortRowBytes))
 	require.Equal(t, in, in.withoutLongJSON())
 	in.Pairs.Append([]byte("b"), make([]byte, shortRowBytes+1))
 	require.Equal(t, columns[1:], in.withoutLongJSON().Scan.Columns)
-	require.Equal(t, in.Columns[1:], in.withoutLongJSON().Columns)
 	columns[1].Tp = column.TypeMySQLVector
 	require.Equal(t, in, in.withoutLongJSON())
 }

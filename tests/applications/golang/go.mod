@@ -1,15 +1,15 @@
 module github.com/scree-db/scree/tests/applications/golang
 
-go 1.26
+go 1.27.0
 
 require (
 	github.com/golang-migrate/migrate/v4 v4.20.1
-	gorm.io/driver/mysql v1.6.0
+	gorm.io/driver/mysql v1.6.1
 	gorm.io/gorm v1.31.2
 )
 
 require (
-	filippo.io/edwards25519 v1.1.0 // indirect
+	filippo.io/edwards25519 v1.1.1 // indirect
 	github.com/go-sql-driver/mysql v1.8.1 // indirect
 	github.com/jinzhu/inflection v1.0.0 // indirect
 	github.com/jinzhu/now v1.1.5 // indirect

@@ -175,7 +175,7 @@ SELECT SUM(q) FROM part JOIN (SELECT l_partkey, SUM(l_quantity) AS q FROM lineit
 SELECT SUM(total) FROM (SELECT ps_partkey, ps_suppkey, SUM(ps_supplycost) AS total FROM partsupp GROUP BY 1, 2) t;
 
 -- [distinct_elimination]
-SELECT MAX(l_partkey + l_orderkey) FROM (SELECT DISTINCT l_partkey, l_orderkey FROM lineitem) t;
+SELECT COUNT(*) FROM (SELECT DISTINCT l_comment, l_orderkey FROM lineitem UNION SELECT DISTINCT o_comment, o_orderkey FROM orders) t;
 
 -- [group_key_elimination]
 SELECT MAX(n) FROM (SELECT COUNT(DISTINCT o_orderstatus) AS n FROM customer LEFT JOIN orders ON o_custkey = c_custkey
@@ -311,13 +311,6 @@ BEGIN;
 UPDATE orders SET o_shippriority = 1 WHERE o_orderkey < 80000;
 -- measure
 SELECT o_orderkey FROM orders WHERE o_totalprice > 1000 ORDER BY o_orderkey LIMIT 1;
-
--- Loads
-
--- [columnar_load]
-DROP TABLE IF EXISTS loaded;
-CREATE TABLE loaded LIKE lineitem;
-LOAD DATA LOCAL INFILE 'Reader::rows' INTO TABLE loaded;
 
 -- Small statements
 

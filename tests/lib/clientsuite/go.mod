@@ -1,9 +1,9 @@
 module github.com/scree-db/scree/tests/lib/clientsuite
 
-go 1.26
+go 1.27.0
 
 require (
-	github.com/go-sql-driver/mysql v1.10.1
+	github.com/go-sql-driver/mysql v1.11.0
 	github.com/pingcap/failpoint v0.0.0-20220801062533-2eaa32854a6c
 	github.com/pingcap/kvproto v0.0.0-20230403051650-e166ae588106
 	github.com/stretchr/testify v1.12.1

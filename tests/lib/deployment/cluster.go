@@ -30,6 +30,8 @@ const (
 type Cluster struct {
 	Config
 	Servers []*Server
+	// Files is the secure-file-priv directory of all servers.
+	Files string
 
 	evicted []string // the IDs of the stores that gatherLeaders keeps free of leaders
 }
@@ -48,9 +50,11 @@ type Server struct {
 // and all processes must be running and return to the level of resources that they have now.
 func Start(t *testing.T, config Config) *Cluster {
 	t.Helper()
-	c, offset := &Cluster{Config: config}, ports.Offset(t)
+	c, offset := &Cluster{Config: config, Files: t.TempDir()}, ports.Offset(t)
 	offsetOf := func(i int) int { return offset + 2*i } // a placement driver has two ports
-	add := func(args ...string) { c.Servers = append(c.Servers, newServer(t, offsetOf(len(c.Servers)), args)) }
+	add := func(args ...string) {
+		c.Servers = append(c.Servers, newServer(t, offsetOf(len(c.Servers)), append(args, "--secure-file-priv", c.Files)))
+	}
 	var founders []string
 	for i := range replicas {
 		founders = append(founders, addr(pdPort+offsetOf(i)))

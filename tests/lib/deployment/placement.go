@@ -3,6 +3,7 @@ package deployment
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -83,4 +84,12 @@ func (c *Cluster) TransferLeaders(t *testing.T, store string) {
 	for _, other := range c.evicted {
 		c.Ctl(t, "evict-leaders", other)
 	}
+}
+
+// ServerOf returns the node of the store with the given ID.
+func (c *Cluster) ServerOf(t *testing.T, store string) *Server {
+	var address string
+	const addressOf = "SELECT address FROM information_schema.tikv_store_status WHERE store_id = ?"
+	require.NoError(t, c.Servers[0].DB.QueryRow(addressOf, store).Scan(&address))
+	return c.Servers[slices.IndexFunc(c.Servers, func(s *Server) bool { return addr(storePort+s.offset) == address })]
 }

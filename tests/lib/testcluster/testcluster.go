@@ -27,11 +27,13 @@ import (
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
+	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/columnar/replicas"
 	"github.com/scree-db/scree/storage/kvclient"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // Options describe a cluster; the zero value is one store in a directory that ends with the test.
@@ -50,6 +52,8 @@ type Options struct {
 	StoreMemory *executor.Memory
 	// Changes is the binary log that the gateway serves; see sqlserver.Config.
 	Changes changes.Log
+	// LogBin has the gateway write and serve its own.
+	LogBin bool
 	// TLS has the nodes prove who they are to each other.
 	TLS *certificate.Mutual
 	// Access has the rights of clients.
@@ -58,6 +62,8 @@ type Options struct {
 	Backfill func(node.TaskHost)
 	// LocalBackfill has the stores build indexes for the cluster's own gateway too, as on a large machine.
 	LocalBackfill bool
+	// Files is the secure-file-priv directory of the gateways, or "".
+	Files string
 	// Adjust, if set, changes the options of the stores and the placement driver.
 	Adjust func(*node.ClusterOptions)
 }
@@ -70,6 +76,7 @@ type Cluster struct {
 	t       testing.TB
 	options node.ClusterOptions
 	joined  []*node.Cluster
+	files   serverfiles.Directory
 	Nodes   *node.Cluster
 	Client  *kvclient.Client
 	Etcd    *clientv3.Client
@@ -91,6 +98,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	ctx := context.Background()
 	options := node.ClusterOptions{Dir: o.Dir, Stores: max(1, o.Stores), Raft: o.Raft, GC: o.GC, TLS: o.TLS,
 		Access: o.Access, Plans: sqlgateway.CompilePlans, Functions: sqlgateway.Functions, Backfill: o.Backfill,
+		Files:       sqlgateway.ScanFiles,
 		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), Columnar: replicas.Options{RowsMin: o.ColumnsRowsMin}}}
 	if o.Adjust != nil {
 		o.Adjust(&options)
@@ -98,12 +106,19 @@ func Start(t testing.TB, o Options) *Cluster {
 	nodes, err := node.StartCluster(ctx, options)
 	require.NoError(t, err)
 	require.NoError(t, nodes.WaitReady(ctx))
+	var files serverfiles.Directory
+	if o.Files != "" {
+		dir, err := sqlgateway.OpenFiles(o.Files)
+		require.NoError(t, err)
+		t.Cleanup(func() { require.NoError(t, dir.Close()) })
+		files = dir
+	}
 	g, err := sqlgateway.Start(nodes, sqlserver.Config{
 		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", GCTick: o.GCTick, Changes: o.Changes, Memory: o.Memory,
-		Compatibility: compat.Settings{Mode: o.Mode}, LocalBackfill: o.LocalBackfill,
+		Compatibility: compat.Settings{Mode: o.Mode}, LocalBackfill: o.LocalBackfill, LogBin: o.LogBin, Files: files,
 	})
 	require.NoError(t, err)
-	c := &Cluster{t: t, options: options, Nodes: nodes, Client: g.Client, Etcd: g.Config.Etcd, Gateway: g.SQL, gateway: g}
+	c := &Cluster{t: t, options: options, Nodes: nodes, Client: g.Client, Etcd: g.Config.Etcd, Gateway: g.SQL, gateway: g, files: files}
 	c.DB, err = sql.Open("mysql", c.DSN("test"))
 	require.NoError(t, err)
 	t.Cleanup(c.Stop)
@@ -137,7 +152,7 @@ func (c *Cluster) StartRemote(id string, adjust ...func(*sqlgateway.ClientConfig
 	remote := func(client *sqlgateway.ClientConfig) {
 		client.Dialer, client.LocalStore = dialer, kvclient.LocalStore{}
 	}
-	cfg := sqlserver.Config{Addr: "127.0.0.1:0", Version: "test", GatewayID: id, Memory: executor.NewMemory(0)}
+	cfg := sqlserver.Config{Addr: "127.0.0.1:0", Version: "test", GatewayID: id, Memory: executor.NewMemory(0), Files: c.files}
 	g, err := sqlgateway.Start(c.Nodes, cfg, slices.Insert(adjust, 0, remote)...)
 	require.NoError(c.t, err)
 	db, err = sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test?multiStatements=true", g.SQL.Addr()))
@@ -197,8 +212,5 @@ func (c *Cluster) Stop() {
 // Exec runs statements that must succeed.
 func (c *Cluster) Exec(statements ...string) {
 	c.t.Helper()
-	for _, s := range statements {
-		_, err := c.DB.Exec(s)
-		require.NoError(c.t, err, s)
-	}
+	sqltest.Exec(c.t, c.DB, statements...)
 }

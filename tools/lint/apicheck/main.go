@@ -1,8 +1,9 @@
 // Command apicheck runs apidiff on Scree's Go API and fails if a change is incompatible.
 //
-//	apicheck OLD-TREE NEW-TREE PACKAGE...
+//	apicheck OLD-TREE NEW-TREE storage/kvclient PACKAGE...
 //
 // It compares the named packages in full. Of the module's other packages, it compares the types that can be reached through them.
+// It also refuses a new exported method of kvclient.Txn unless the Go guide calls it: a release makes each one permanent.
 package main
 
 import (
@@ -22,19 +23,23 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-const module = "github.com/scree-db/scree/"
+const (
+	module   = "github.com/scree-db/scree/"
+	kvclient = "storage/kvclient"
+	goGuide  = "docs/guides/go-client.md"
+)
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) < 4 {
-		log.Fatal("usage: apicheck OLD-TREE NEW-TREE PACKAGE...")
+	if len(os.Args) < 4 || !slices.Contains(os.Args[3:], kvclient) {
+		log.Fatal("usage: apicheck OLD-TREE NEW-TREE " + kvclient + " PACKAGE...")
 	}
 	changes, err := incompatibleChanges(os.Args[1], os.Args[2], os.Args[3:])
 	if err != nil {
 		log.Fatal(err)
 	}
 	if len(changes) > 0 {
-		log.Fatalf("incompatible changes of the Go API:\n%s", strings.Join(changes, "\n"))
+		log.Fatalf("refused changes of the Go API:\n%s", strings.Join(changes, "\n"))
 	}
 }
 
@@ -76,7 +81,26 @@ func incompatibleChanges(oldTree, newTree string, api []string) ([]string, error
 			}
 		}
 	}
-	return changes, nil
+	guide, err := os.ReadFile(filepath.Join(newTree, goGuide))
+	if err != nil {
+		return nil, err
+	}
+	return append(changes, undocumentedMethods(old[kvclient], current[kvclient], string(guide))...), nil
+}
+
+// undocumentedMethods returns a message for each new exported method of Txn that no example of the guide calls.
+func undocumentedMethods(old, current *types.Package, guide string) (messages []string) {
+	methods := func(pkg *types.Package) *types.MethodSet {
+		return types.NewMethodSet(types.NewPointer(pkg.Scope().Lookup("Txn").Type()))
+	}
+	released := methods(old)
+	for method := range methods(current).Methods() {
+		name := method.Obj().Name()
+		if method.Obj().Exported() && released.Lookup(nil, name) == nil && !strings.Contains(guide, "txn."+name+"(") {
+			messages = append(messages, fmt.Sprintf("%s: (*Txn).%s: added, but %s does not call it", kvclient, name, goGuide))
+		}
+	}
+	return messages
 }
 
 // typeChange matches the message of apidiff for a name whose type is now another named type.
@@ -85,6 +109,10 @@ var typeChange = regexp.MustCompile(`changed from (?:` + module + `(\S+)\.)?(\w+
 // isMove reports whether a message is about a type that has moved unchanged and left an alias. Programs still compile after such a
 // move, but apidiff does not follow aliases across packages.
 func isMove(message, path string, old, current map[string]*types.Package) bool {
+	_, change, _ := strings.Cut(message, "changed from ")
+	if from, to, found := strings.Cut(change, " to "); found && from == to {
+		return true // it only uses such a type, which has a message of its own
+	}
 	m := typeChange.FindStringSubmatch(message)
 	if m == nil {
 		return false
@@ -102,8 +130,17 @@ func isMove(message, path string, old, current map[string]*types.Package) bool {
 			return false // methods of moved types are not compared
 		}
 	}
-	moved := types.Unalias(after.Type())
-	return moved.String() == m[3] && types.Identical(before.Type().Underlying(), moved.Underlying())
+	moved, ok := types.Unalias(after.Type()).(*types.Named)
+	if !ok || moved.String() != m[3] {
+		return false
+	}
+	qualifier := func(p *types.Package) string { // the types of its fields may have moved with it
+		if p.Path() == module+home || p.Path() == moved.Obj().Pkg().Path() {
+			return ""
+		}
+		return p.Path()
+	}
+	return types.TypeString(before.Type().Underlying(), qualifier) == types.TypeString(moved.Underlying(), qualifier)
 }
 
 // load returns the types of packages by their paths within the module.

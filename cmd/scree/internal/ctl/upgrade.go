@@ -76,13 +76,24 @@ func (a *Admin) failingTriggers(ctx context.Context) (failures []triggerFailure,
 	return nil, problems
 }
 
-// Finalize raises the cluster version.
+// finalizeAttempts of 6 seconds each outlast the lease of a dead gateway, even if an election in etcd restarts that.
+const finalizeAttempts = 10
+
+// Finalize raises the cluster version, and waits until all gateways use it.
 func (a *Admin) Finalize(ctx context.Context) (*Table, error) {
-	u, err := a.PD.FinalizeUpgrade(ctx)
-	if err != nil {
-		return nil, err
+	for range finalizeAttempts {
+		u, err := a.PD.FinalizeUpgrade(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if u.Finalized {
+			return upgradeTable(u), nil
+		}
+		for _, b := range u.Blockers {
+			a.Notify("waiting: " + b.String())
+		}
 	}
-	return upgradeTable(u), nil
+	return nil, errors.New("the cluster has the new version, but not all gateways use it: restart them, and repeat the command")
 }
 
 func upgradeTable(u pdclient.Upgrade) *Table {

@@ -127,7 +127,7 @@ func (t *topology) checkExact(c channel, databases []string) error {
 	switch others := t.others(c, databases); {
 	case c["Skip_Counter"] != "0":
 		return fmt.Errorf("channel %s is set to skip transactions: set sql_replica_skip_counter to 0, and run --verify", name)
-	case c["Replicate_Do_DB"] == "":
+	case c["Replicate_Do_DB"] == "" && !c.isStandby():
 		return fmt.Errorf("channel %s replicates all databases: limit it with CHANGE REPLICATION FILTER REPLICATE_DO_DB", name)
 	case len(others) > 0:
 		return fmt.Errorf("channel %s also replicates %s, which would end too: name all of its databases (%s) in the address",

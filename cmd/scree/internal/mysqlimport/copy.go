@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/go-sql-driver/mysql"
 
@@ -25,6 +26,8 @@ type Options struct {
 	Users bool
 	// Follow makes the cluster replicate from the source's binary log after the copy.
 	Follow bool
+	// EventWait is how long Switch waits for the running events of a source that is Scree, before it makes that read-only.
+	EventWait time.Duration
 	// Progress receives the bytes copied so far and the estimated total. It is called concurrently.
 	Progress func(done, total int64)
 }
@@ -36,6 +39,8 @@ type migration struct {
 	// from and to are for short statements that leave no lock or transaction behind.
 	from, to  *session
 	databases []string
+	// disconnected is when a channel was first seen without a connection. It is zero while the channel has one.
+	disconnected time.Time
 }
 
 // begin connects to the cluster and to the source, and finds the databases to migrate. The caller disconnects.
@@ -70,7 +75,9 @@ type copier struct {
 	*migration
 	objects     *inventory
 	definitions map[object]definition
-	result      Result
+	// accounts has the source's accounts at the position of the snapshot. It is nil unless the copy is a standby.
+	accounts accountTexts
+	result   Result
 	// A failed copy drops these. The names of the tables are quoted.
 	createdDatabases, createdTables []string
 
@@ -104,6 +111,10 @@ func (c *copier) attempt(what string, run func()) {
 func Copy(ctx context.Context, o Options) (*Result, error) {
 	c := &copier{migration: begin(ctx, o)}
 	defer c.disconnect()
+	return c.run()
+}
+
+func (c *copier) run() (*Result, error) {
 	c.plan()
 	c.prepareTarget()
 	at := c.copyTables()
@@ -111,7 +122,7 @@ func Copy(ctx context.Context, o Options) (*Result, error) {
 		c.finish(at)
 		return &c.result, c.err
 	}
-	if len(c.createdDatabases)+len(c.createdTables) > 0 {
+	if len(c.createdDatabases)+len(c.createdTables) > 0 || c.result.Channel != "" {
 		if err := c.to.undo(c.dropCreated); err != nil {
 			return nil, errors.Join(c.err, fmt.Errorf("the incomplete copy is still in the cluster: %w", err))
 		}
@@ -144,6 +155,7 @@ func (c *copier) readSchema() (*inventory, map[object]definition) {
 // targetSettings make the cluster accept whatever the source can hold.
 var targetSettings = []string{
 	"SET foreign_key_checks = 0", "SET sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'",
+	"SET allow_auto_random_explicit_insert = 1",
 }
 
 func (c *copier) prepareTarget() {
@@ -154,9 +166,14 @@ func (c *copier) prepareTarget() {
 	}
 	var obsolete []string
 	find := func() { _, obsolete = c.findObsolete() }
-	if c.Follow { // startReplication replaces them
-		find()
+	if c.accounts != nil {
 		c.checkNoSkip()
+		c.to.exec("SET GLOBAL read_only = 1", createUnaddressed+forStandby)
+	} else if c.Follow { // createChannel replaces them
+		find()
+		if c.checkNoSkip(); c.from.isScree() { // its tables may have a TTL
+			c.createChannel()
+		}
 	} else if c.try(find, codeSpecificAccessDenied) == nil { // --once needs no replication privilege
 		for _, name := range obsolete {
 			c.step("remove channel "+quoteText(name)+" of an earlier import", func() { c.to.exec(removeChannel(name)...) })
@@ -177,15 +194,20 @@ func (c *copier) findObsolete() (*topology, []string) {
 // copyTables creates the tables and fills them from a snapshot. With c.Follow it returns the snapshot's log position.
 func (c *copier) copyTables() (at position) {
 	c.createTables()
-	snap := takeSnapshot(c.from, c.objects.tables, max(c.Connections, 1), func() {
-		if c.Follow {
-			at = c.logEnd()
-		}
-	})
+	var snap *snapshot
+	if n := max(c.Connections, 1); c.accounts != nil {
+		snap, at = c.takeScreeSnapshot(c.objects.tables, n)
+	} else {
+		snap = takeSnapshot(c.from, c.objects.tables, n, func() {
+			if c.Follow {
+				at = c.logEnd()
+			}
+		})
+	}
 	defer snap.close()
 	// Snapshots do not cover definitions. Those that are the same before and after it belong to its position.
 	_, after := c.readSchema()
-	if changed := changedObjects(c.definitions, after); len(changed) > 0 {
+	if changed := append(changedObjects(c.definitions, after), c.changedForStandby()...); len(changed) > 0 {
 		c.failf("%s changed at the source while the copy began: run it again", strings.Join(changed, ", "))
 	}
 	if len(snap.held) > 0 {
@@ -203,6 +225,10 @@ func (c *copier) finish(at position) {
 	c.to.close()
 	c.from, c.to = c.from.open(), c.to.open()
 	c.checkDefinitions()
+	if c.accounts != nil {
+		c.finishStandby(at)
+		return
+	}
 	accounts := accountCopier{copier: c}
 	if c.Users {
 		accounts.createAccounts()

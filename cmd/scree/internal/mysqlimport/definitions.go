@@ -67,7 +67,7 @@ func (o object) showCreate(s *session) (row map[string]string) {
 func definitionText(row map[string]string, kind, version string) string {
 	text := row[definitionColumns[kind]]
 	if strings.Contains(version, "-Scree") {
-		return text
+		return syntax.Reveal(text, syntax.ModeOf(row["sql_mode"]))
 	}
 	return syntax.CloseTiDBComments(text, syntax.ModeOf(row["sql_mode"]))
 }
@@ -87,8 +87,12 @@ func changedObjects(before, after map[object]definition) (changed []string) {
 	return changed
 }
 
-// withoutCounter removes the AUTO_INCREMENT option, which inserts change, from a table's definition.
+// withoutCounter removes the option AUTO_INCREMENT or AUTO_RANDOM_BASE, which inserts change, from a table's definition.
 func withoutCounter(text string) string {
+	if before, rest, found := strings.Cut(text, ") ENGINE=InnoDB /*T![auto_rand_base] "); found {
+		_, after, _ := strings.Cut(rest, "*/")
+		return before + ") ENGINE=InnoDB" + after
+	}
 	tokens := syntax.Parts(text, 0)
 	if i := tokens.Find("auto_increment ="); i > 0 && i+2 < len(tokens) {
 		return text[:tokens[i-1].To()] + text[tokens[i+2].To():]
@@ -154,7 +158,7 @@ func (c *copier) createTables() {
 	c.err = errors.Join(append(rejected, c.err)...)
 }
 
-// dropCreated drops the tables of a failed copy, and those of its databases that are then empty.
+// dropCreated drops the tables and the channel of a failed copy, and those of its databases that are then empty.
 func (c *copier) dropCreated(to *session) {
 	to.exec("SET foreign_key_checks = 0")
 	for _, table := range c.createdTables {
@@ -166,6 +170,9 @@ func (c *copier) dropCreated(to *session) {
 			"UNION SELECT 1 FROM information_schema.events WHERE event_schema = %[1]s", quoteText(db))) == "" {
 			to.exec("DROP DATABASE IF EXISTS " + sqlquote.Identifier(db))
 		}
+	}
+	if c.result.Channel != "" {
+		to.exec(removeChannel(c.result.Channel)...)
 	}
 }
 
@@ -199,6 +206,12 @@ func (c *copier) createPrograms() {
 			c.addProblem("%s: %s", p, d.unavailable)
 			return
 		}
+		if p.kind == "event" && c.accounts != nil {
+			if text := disableEverywhere(d.text); text != d.text {
+				d.text = text
+				c.addNote("The %s is DISABLE ON REPLICA at the source, and DISABLE here, so that no switch enables it.", p)
+			}
+		}
 		if p.kind == "event" && c.Follow { // the changes that events make are replicated from the source
 			d.text = disableOnReplica(d.text)
 		}
@@ -219,6 +232,17 @@ func (c *copier) createPrograms() {
 	for _, p := range todo {
 		c.attempt(p.String(), func() { create(p) })
 	}
+}
+
+// disableEverywhere turns DISABLE ON REPLICA into DISABLE in the output of SHOW CREATE EVENT. At a standby, the former marks
+// the events that run at the primary.
+func disableEverywhere(text string) string {
+	tokens := syntax.Parts(text, 0)
+	i := tokens.Find("preserve") + 1
+	if i == 0 || i+2 >= len(tokens) || !tokens.Match(i, "disable on") {
+		return text
+	}
+	return text[:tokens[i].To()] + text[tokens[i+2].To():]
 }
 
 // disableOnReplica rewrites the output of SHOW CREATE EVENT so that an enabled event does not run on a replica. The status follows

@@ -50,3 +50,10 @@ func TestDefinitionsKeepComments(t *testing.T) {
 		}
 	}
 }
+
+func TestWithoutCounter(t *testing.T) {
+	const head, tail = "CREATE TABLE `t` (\n  `a` int COMMENT ' AUTO_INCREMENT=1'\n) ENGINE=InnoDB", " DEFAULT CHARSET=utf8mb4"
+	for _, counter := range []string{"", " AUTO_INCREMENT=7", " /*T![auto_rand_base] AUTO_RANDOM_BASE=30001 */"} {
+		require.Equal(t, head+tail, withoutCounter(head+counter+tail))
+	}
+}

@@ -14,6 +14,7 @@ import (
 // are wall-clock times of that zone, represented as UTC.
 type sourceEvent struct {
 	object
+	definer  string
 	schedule schema.Schedule
 	// offset is the UTC offset of the zone at the time readAt.
 	offset                time.Duration
@@ -23,17 +24,19 @@ type sourceEvent struct {
 	busy bool
 }
 
-// readEvents returns the events of the databases.
-func (m *migration) readEvents() (events []sourceEvent) {
-	rows := m.from.rows("SELECT event_schema, event_name, definer, status, time_zone, interval_value, interval_field," +
+// readEvents returns the events of the databases at the source.
+func (m *migration) readEvents() []sourceEvent { return m.readEventsOf(m.from) }
+
+func (m *migration) readEventsOf(s *session) (events []sourceEvent) {
+	rows := s.rows("SELECT event_schema, event_name, definer, status, time_zone, interval_value, interval_field," +
 		" execute_at, starts, ends, last_executed, last_altered, UTC_TIMESTAMP(6), CONVERT_TZ(UTC_TIMESTAMP(6), '+00:00', time_zone)" +
 		" FROM information_schema.events WHERE event_schema IN (" + quoteTexts(m.databases) + ") ORDER BY 1, 2")
 	if len(rows) == 0 {
 		return nil
 	}
-	threads := m.from.rows("SELECT user, db FROM information_schema.processlist WHERE command = 'Connect'")
+	threads := s.rows("SELECT user, db FROM information_schema.processlist WHERE command = 'Connect'")
 	for _, row := range rows {
-		e := sourceEvent{object: object{"event", row[0], row[1]}}
+		e := sourceEvent{object: object{"event", row[0], row[1]}, definer: row[2]}
 		var at, starts, ends, utc time.Time
 		for i, into := range []*time.Time{&at, &starts, &ends, &e.lastExecuted, &e.altered, &utc, &e.readAt} {
 			m.step(e.String(), func() { *into = m.parseTime(row[7+i]) })
@@ -43,6 +46,9 @@ func (m *migration) readEvents() (events []sourceEvent) {
 		}
 		e.offset = e.readAt.Sub(utc)
 		e.altered = e.altered.Add(e.offset) // unlike the others, it is in the session's time zone
+		if s.isScree() {                    // it has no LAST_EXECUTED, and has started the runs that were due more than a second ago
+			e.altered = e.readAt
+		}
 		e.schedule = schema.Schedule{
 			Status: row[3], TimeZone: row[4], Every: row[5], Unit: strings.ToLower(row[6]),
 			At: unixMicro(at), Starts: unixMicro(starts), Ends: unixMicro(ends),
@@ -106,6 +112,38 @@ func (e *sourceEvent) uncertainRuns(end time.Time, wasReadOnly bool) string {
 		e.object, strings.Join(runs, ", "), e.schedule.TimeZone)
 }
 
+// eventRun is a run of an event that is under way. id is that of its process.
+type eventRun struct {
+	object
+	id string
+}
+
+func (r eventRun) warning() string {
+	return fmt.Sprintf("A run of %s was under way at the switch, and may be incomplete. Check its effects", r.object)
+}
+
+// runningEvents returns the runs at all gateways of a source that is Scree. For other sources, see sourceEvent.busy.
+func (m *migration) runningEvents() (runs []eventRun) {
+	if !m.from.isScree() {
+		return nil
+	}
+	for _, row := range m.from.rows("SELECT id, db, state FROM information_schema.cluster_processlist WHERE command = 'Connect'") {
+		if name, ok := strings.CutPrefix(row[2], schema.RunningEventState); ok && containsFold(m.databases, row[1]) {
+			runs = append(runs, eventRun{object{"event", row[1], name}, row[0]})
+		}
+	}
+	return runs
+}
+
+// awaitEventRuns gives the runs that are under way at the source some time to end.
+func (m *migration) awaitEventRuns() {
+	runs := m.runningEvents()
+	for deadline := time.Now().Add(m.EventWait); len(runs) > 0 && time.Now().Before(deadline) && m.sleep(pollInterval); {
+		now := m.runningEvents()
+		runs = slices.DeleteFunc(runs, func(r eventRun) bool { return !slices.Contains(now, r) })
+	}
+}
+
 // eventHandover moves the execution of events from the source to the cluster. Neither side can run them from the moment that the
 // source is read-only until they are enabled in the cluster.
 type eventHandover struct {
@@ -113,11 +151,18 @@ type eventHandover struct {
 	events      []sourceEvent
 	began       time.Time
 	wasReadOnly bool
+	// running has the runs that were under way then at a source that is Scree.
+	running []eventRun
+	// unblock, if not nil, is called once the cluster may run events, before they are enabled.
+	unblock func()
 }
 
 // abortWarnings names the runs that may have failed while an aborted switch kept the source read-only.
 func (h *eventHandover) abortWarnings() error {
 	var warnings []error
+	for _, run := range h.running {
+		warnings = append(warnings, errors.New(run.warning()))
+	}
 	for _, e := range h.events {
 		if text := e.uncertainRuns(e.readAt.Add(time.Since(h.began)-e.offset), false); text != "" {
 			warnings = append(warnings, errors.New(text))
@@ -131,7 +176,13 @@ func (h *eventHandover) finish(m *migration) (warnings []string) {
 	var current []sourceEvent
 	m.step("no event is enabled", func() {
 		current = m.readEvents()
-		m.sleep(enableDelay(current))
+		delay := enableDelay(current)
+		if m.from.isScree() && len(current) > 0 { // its last runs are unknown
+			delay = schedulerLookback
+		}
+		if m.sleep(delay) && h.unblock != nil {
+			h.unblock()
+		}
 	})
 	if m.err != nil {
 		return nil
@@ -153,6 +204,9 @@ func (h *eventHandover) finish(m *migration) (warnings []string) {
 	end, scheduling := m.schedulerState()
 	if m.err = errors.Join(append(failed, m.err)...); end.IsZero() {
 		return nil
+	}
+	for _, run := range h.running {
+		warnings = append(warnings, run.warning())
 	}
 	for _, e := range events {
 		if text := e.uncertainRuns(end, h.wasReadOnly); text != "" {
@@ -198,11 +252,20 @@ func (m *migration) enableEvent(e *sourceEvent) (expired bool) {
 	if name == "" || m.err != nil {
 		return false
 	}
+	status := "ENABLE"
 	if _, again := e.schedule.Next(now.Add(e.offset), time.UTC); !again {
-		return true
+		if m.standbyChannel() == nil {
+			return true
+		}
+		status, expired = "DISABLE", true // the former primary repeats this
 	}
-	// Without DEFINER, the event would run with the privileges of the user who altered it.
-	at := strings.LastIndexByte(name, '@')
-	m.to.exec("ALTER DEFINER = " + account{name[:max(at, 0)], name[at+1:]}.String() + " EVENT " + e.quoted() + " ENABLE")
-	return false
+	m.alterEvent(e.object, name, status)
+	return expired
+}
+
+// alterEvent sets the status of an event in the cluster. Without DEFINER, it would get the privileges of the user who alters it.
+func (m *migration) alterEvent(event object, definer, status string) {
+	at := strings.LastIndexByte(definer, '@')
+	owner := account{definer[:max(at, 0)], definer[at+1:]}
+	m.to.exec("ALTER DEFINER = " + owner.String() + " EVENT " + event.quoted() + " " + status)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
 	"github.com/scree-db/scree/tests/lib/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // TestEqualOrNamed checks that each object either arrives exactly, or is named with a reason. The cases share their servers.
@@ -334,21 +336,11 @@ func testChannel(t *testing.T, f *fixture) {
 	}
 }
 
-func statusField(t *testing.T, db *sql.DB, name string) (value string) {
-	rows, err := db.Query("SHOW REPLICA STATUS")
-	require.NoError(t, err)
-	defer rows.Close()
-	names, err := rows.Columns()
-	require.NoError(t, err)
-	into := make([]any, len(names))
-	for i := range into {
-		if into[i] = new(any); names[i] == name {
-			into[i] = &value
-		}
-	}
-	require.True(t, rows.Next())
-	require.NoError(t, rows.Scan(into...))
-	return value
+func statusField(t *testing.T, db *sql.DB, name string) string {
+	status := sqltest.Query(t, db, "SHOW REPLICA STATUS").First(t)
+	i := slices.Index(status.Names, name)
+	require.True(t, i >= 0 && status.Rows[0][i].Valid, name)
+	return status.Rows[0][i].String
 }
 
 func TestCopyWithoutBinaryLog(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
 	"github.com/scree-db/scree/tests/lib/mariadbtest"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -92,35 +93,10 @@ func login(addr, user, password string) *mysql.Config {
 	return c
 }
 
-func run(t *testing.T, db *sql.DB, script string) {
-	t.Helper()
-	_, err := db.Exec(script)
-	require.NoError(t, err, script)
-}
+var run = sqltest.Exec
 
 // query returns a result as text, with spaces between values and semicolons between rows.
 func query(t *testing.T, db *sql.DB, text string) string {
 	t.Helper()
-	rows, err := db.Query(text)
-	require.NoError(t, err, text)
-	defer rows.Close()
-	names, err := rows.Columns()
-	require.NoError(t, err)
-	row, into := make([]sql.NullString, len(names)), make([]any, len(names))
-	for i := range row {
-		into[i] = &row[i]
-	}
-	var lines []string
-	for rows.Next() {
-		require.NoError(t, rows.Scan(into...))
-		values := make([]string, len(row))
-		for i, v := range row {
-			if values[i] = v.String; !v.Valid {
-				values[i] = "NULL"
-			}
-		}
-		lines = append(lines, strings.Join(values, " "))
-	}
-	require.NoError(t, rows.Err())
-	return strings.Join(lines, "; ")
+	return strings.Join(sqltest.Query(t, db, text).Lines(" ", "NULL"), "; ")
 }

@@ -69,6 +69,10 @@ func (m *migration) checkSource(name string) {
 	}
 }
 
+func (m *migration) subtractGTIDs(whole, part string) string {
+	return m.from.value("SELECT GTID_SUBTRACT(" + quoteText(whole) + ", " + quoteText(part) + ")")
+}
+
 func (m *migration) isGTIDSubset(part, whole string) bool {
 	return m.from.value("SELECT GTID_SUBSET("+quoteText(part)+", "+quoteText(whole)+")") == "1"
 }

@@ -8,17 +8,16 @@ package mysqlimport_test
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
+	"github.com/scree-db/scree/internal/sqlclient"
 )
 
 const definitions = `
@@ -60,8 +59,7 @@ func write(ctx context.Context, db *sql.DB, seed uint64) error {
 
 // isConflict reports whether err is a deadlock, a lock wait timeout, or a reference to a row that was just deleted.
 func isConflict(err error) bool {
-	var e *mysql.MySQLError
-	return errors.As(err, &e) && (e.Number == 1213 || e.Number == 1205 || e.Number == 1452)
+	return sqlclient.IsCode(err, 1213, 1205, 1452)
 }
 
 // TestMove copies and replicates a database under concurrent writes, verifies that both sides are equal, and switches over.
@@ -111,14 +109,14 @@ func TestMove(t *testing.T) {
 		require.Equal(t, count(t, source, "history"), count(t, f.cluster, "history"))
 		late, err := mysqlimport.WritesSince(t.Context(), o.Source, cutover.End)
 		require.NoError(t, err)
-		require.Empty(t, late)
+		require.Empty(t, late.Changes)
 		if f.mariaDB { // read_only does not stop root
 			run(t, source, "FLUSH BINARY LOGS; CREATE TABLE scree_move.late (a INT); INSERT INTO scree_move.late VALUES (1)")
 			late, err = mysqlimport.WritesSince(t.Context(), o.Source, cutover.End)
 			require.NoError(t, err)
-			require.Len(t, late, 2)
-			require.Contains(t, late[0], "CREATE TABLE scree_move.late")
-			require.Equal(t, "rows of table scree_move.late", late[1])
+			require.Len(t, late.Changes, 2)
+			require.Contains(t, late.Changes[0], "CREATE TABLE scree_move.late")
+			require.Equal(t, "rows of table scree_move.late", late.Changes[1])
 		}
 		_, err = f.cluster.Exec("CALL scree_move.buy(NULL, 1)") // the trigger runs here from now on
 		require.NoError(t, err)

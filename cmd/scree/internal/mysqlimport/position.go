@@ -22,9 +22,9 @@ func (p position) compare(other position) int {
 	return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b), cmp.Compare(p.offset, other.offset))
 }
 
-func (m *migration) logStatus() (row map[string]string) {
-	if m.try(func() { row = m.from.record("SHOW BINARY LOG STATUS") }, codeParse) != nil {
-		row = m.from.record("SHOW MASTER STATUS")
+func (m *migration) logStatus(from *session) (row map[string]string) {
+	if m.try(func() { row = from.record("SHOW BINARY LOG STATUS") }, codeParse) != nil {
+		row = from.record("SHOW MASTER STATUS")
 	}
 	if row["File"] == "" {
 		m.failf("the source has no binary log: start it with --log-bin, or use --once to skip replication")
@@ -33,8 +33,11 @@ func (m *migration) logStatus() (row map[string]string) {
 }
 
 // logEnd returns the current end of the source's binary log.
-func (m *migration) logEnd() position {
-	row := m.logStatus()
+func (m *migration) logEnd() position { return m.logEndOf(m.from) }
+
+// logEndOf is logEnd in a session of the source. Inside a transaction, Scree shows the position of its snapshot.
+func (m *migration) logEndOf(from *session) position {
+	row := m.logStatus(from)
 	offset, err := strconv.ParseUint(row["Position"], 10, 64)
 	m.fail(err)
 	return position{row["File"], offset, strings.Join(strings.Fields(row["Executed_Gtid_Set"]), "")}
@@ -42,7 +45,7 @@ func (m *migration) logEnd() position {
 
 // checkLogged fails unless the source logs the changes of all the databases, including those that it applies as a replica.
 func (m *migration) checkLogged() {
-	status := m.logStatus()
+	status := m.logStatus(m.from)
 	only, ignored := status["Binlog_Do_DB"], status["Binlog_Ignore_DB"]
 	for _, db := range m.databases {
 		listed := func(list string) bool { return slices.Contains(strings.Split(list, ","), db) }
@@ -62,7 +65,7 @@ const logFilterWarning = "The source has binlog-do-db or binlog-ignore-db: " +
 
 // filtersLog reports whether the source filters its log by database.
 func (m *migration) filtersLog() bool {
-	status := m.logStatus()
+	status := m.logStatus(m.from)
 	return status["Binlog_Do_DB"]+status["Binlog_Ignore_DB"] != ""
 }
 

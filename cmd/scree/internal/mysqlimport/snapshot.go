@@ -42,6 +42,18 @@ func takeSnapshot(from *session, tables []*table, n int, whileBlocked func()) *s
 	return s
 }
 
+// takeScreeSnapshot is takeSnapshot for a Scree cluster, whose connections can share a timestamp, so that no write is blocked. It
+// also returns the snapshot's position in the log.
+func (m *migration) takeScreeSnapshot(tables []*table, n int) (*snapshot, position) {
+	s := &snapshot{operation: &m.operation, holder: m.from.open(repeatableRead, beginSnapshot), transactional: tables}
+	ts := s.holder.value("SELECT @@tidb_current_ts")
+	for range n {
+		conn := m.from.open(repeatableRead, "SET tidb_snapshot = "+quoteText(ts), beginSnapshot, "SAVEPOINT begun")
+		s.conns = append(s.conns, conn)
+	}
+	return s, m.logEndOf(s.holder)
+}
+
 func (s *snapshot) close() {
 	for _, c := range append(s.conns, s.holder) {
 		c.close()

@@ -64,14 +64,23 @@ func (s *Source) connect(o *operation) *session {
 // systemDatabases are not migrated by default.
 var systemDatabases = []string{"mysql", "sys", "information_schema", "performance_schema"}
 
+const listDatabases = "SELECT schema_name FROM information_schema.schemata ORDER BY schema_name"
+
+func withoutSystem(databases []string) []string {
+	return slices.DeleteFunc(slices.Clone(databases), func(name string) bool {
+		return slices.Contains(systemDatabases, strings.ToLower(name))
+	})
+}
+
+// userDatabases returns the databases of a server, except the system's.
+func userDatabases(s *session) []string { return withoutSystem(s.list(listDatabases)) }
+
 // databases returns the names of the databases to migrate.
 func (s *Source) databases(from *session) []string {
-	all := from.list("SELECT schema_name FROM information_schema.schemata ORDER BY schema_name")
+	all := from.list(listDatabases)
 	names := s.Databases
 	if len(names) == 0 {
-		names = slices.DeleteFunc(slices.Clone(all), func(name string) bool {
-			return slices.Contains(systemDatabases, strings.ToLower(name))
-		})
+		names = withoutSystem(all)
 	}
 	if len(names) == 0 {
 		from.failf("the source has no database that this user can see")

@@ -15,6 +15,8 @@ import (
 // switchTimeout bounds how long the source stays read-only while the cluster catches up.
 const switchTimeout = 30 * time.Second
 
+var errSwitchTimeout = fmt.Errorf("the cluster did not catch up within %s", switchTimeout)
+
 // Cutover is the result of Switch.
 type Cutover struct {
 	// ChannelWarnings name the columns in which replicated statements may have left other values than at the source,
@@ -26,35 +28,57 @@ type Cutover struct {
 	Warning string
 	// End is the end of the source's log, as WritesSince takes it.
 	End string
+	// Reversible is set if the cluster was a standby, and the source can now become one without a copy.
+	Reversible bool
 }
 
 // Switch performs the cutover: it makes the source read-only, waits until the cluster has caught up, and stops replication. If it
 // fails or times out before that, it makes the source writable again.
 func Switch(ctx context.Context, o Options) (*Cutover, error) {
-	const aborted = "switch aborted; keep writing to the source"
 	m := begin(ctx, o)
 	defer m.disconnect()
 	var channels, warnings []string
+	own := m.standbyChannel()
+	standby, aborted := own != nil, m.abortAdvice()
+	if !standby && m.from.isScree() && standbyChannelOf(m.from) != nil && len(m.readTopology().carrying(m.databases...)) == 0 {
+		m.failf("nothing was switched: the source is a standby, and this cluster is none. If they are a pair, this cluster " +
+			"is already the primary: keep writing to it")
+	}
 	m.step(aborted, func() { // while the source is still writable
-		channels = m.checkFollowed()
+		if standby {
+			m.checkWholeCluster()
+			m.checkFollowing(own)
+		}
+		if channels = m.checkFollowed(); standby {
+			m.checkUnwritten()
+		}
 		m.checkLogged()
 		if dangling, _ := m.danglingKeys(); len(dangling) > 0 {
 			m.fail(errors.New(strings.Join(dangling, "; ")))
 		}
 		warnings = slices.Concat(m.sourceWarnings(), m.checkNoPreparedXA())
 	})
+	m.awaitEventRuns()
 	state := m.readOnlyState()
 	handover := eventHandover{began: time.Now(), wasReadOnly: state.wasOn}
-	if handover.events = m.readEvents(); m.err != nil {
+	handover.events = m.readEvents()
+	if handover.running = m.runningEvents(); m.err != nil { // in this order, because an event is dropped when its last run begins
 		return nil, m.err
 	}
 	var at position
-	if m.step(aborted, func() { at = m.drain(channels, state) }); m.err != nil {
+	if m.step(aborted, func() { at = m.drain(channels, &state) }); m.err != nil {
 		return nil, errors.Join(m.err, m.from.undo(func(s *session) { s.exec(state.restore...) }), handover.abortWarnings())
 	}
 	stored := m.channelWarnings(channels) // they are dropped with the channels
-	m.removeChannels(channels)
-	runs := handover.finish(m)
+	var runs []string
+	reversible := false
+	if standby {
+		warnings = append(warnings, m.compareAccounts()...)
+		m.step("complete it with --switch --force", func() { runs, reversible = m.takeOver(at, &handover) })
+	} else {
+		m.removeChannels(channels)
+		runs = handover.finish(m)
+	}
 	if m.err != nil {
 		for _, text := range runs {
 			m.err = errors.Join(m.err, errors.New(text))
@@ -63,8 +87,20 @@ func Switch(ctx context.Context, o Options) (*Cutover, error) {
 	}
 	return &Cutover{
 		Paused: time.Since(handover.began), Warning: state.warning, ChannelWarnings: slices.Concat(stored, warnings, runs),
-		End: fmt.Sprintf("%s:%d", at.file, at.offset),
+		End: fmt.Sprintf("%s:%d", at.file, at.offset), Reversible: reversible,
 	}, nil
+}
+
+// abortAdvice returns what precedes the reason of an aborted switch. It sends applications to the source only if that is the
+// writable side of a running migration: after a completed switch, that advice would lead to two writable sides.
+func (m *migration) abortAdvice() string {
+	switch {
+	case m.standbyChannel() == nil && len(m.readTopology().carrying(m.databases...)) == 0:
+		return "nothing was switched; if an earlier switch has succeeded, the cluster is already the primary"
+	case m.readOnlyState().wasOn:
+		return "switch aborted; the source stays read-only"
+	}
+	return "switch aborted; keep writing to the source"
 }
 
 // checkFollowed returns the channels that replicate the databases. It fails unless they replicate all of them and nothing else from
@@ -118,7 +154,10 @@ func (m *migration) checkTablesExist() {
 			delete(copies, key) // one copy cannot stand for two names that differ in letter case
 		}
 	}
-	if len(missing) > 0 {
+	if len(missing) > 0 && m.standbyChannel() != nil {
+		m.failf("the standby lacks %s: drop an invalid view at the source under SET sql_log_bin = 0, or else use a new cluster",
+			strings.Join(missing, ", "))
+	} else if len(missing) > 0 {
 		m.failf("the cluster lacks %s: import the database again, or create what is missing and run --verify",
 			strings.Join(missing, ", "))
 	}
@@ -188,12 +227,22 @@ func (m *migration) readOnlyState() readOnly {
 }
 
 // drain makes the source read-only and waits until the cluster has applied all of its log. It returns the log's end.
-func (m *migration) drain(channels []string, state readOnly) (at position) {
+func (m *migration) drain(channels []string, state *readOnly) (at position) {
 	// The server waits for running writes, and new ones queue behind it.
 	m.step("cannot make the source read-only", func() {
 		m.from.exec("SET SESSION lock_wait_timeout = 5", "SET GLOBAL "+state.variable+" = 1")
 	})
-	m.within(switchTimeout, fmt.Errorf("the cluster did not catch up within %s", switchTimeout), func() {
+	if m.from.isScree() {
+		m.step("cannot wait for the source's running writes", func() {
+			wait := func() { m.awaitRunningWrites(channels) }
+			if m.standbyChannel() != nil {
+				wait()
+			} else if m.try(wait, codeSpecificAccessDenied, codeDatabaseAccessDenied) != nil {
+				state.warning = "without BACKUP_ADMIN and RELOAD at the source, the switch cannot wait for statements that were running"
+			}
+		})
+	}
+	m.within(switchTimeout, errSwitchTimeout, func() {
 		m.checkNoPreparedXA() // one may have been prepared since the first check
 		at = m.awaitLogEnd(channels, nil)
 		// Channels and tables may have changed since the first check, which can take as long as the cluster was behind.
@@ -209,6 +258,17 @@ func (m *migration) drain(channels []string, state readOnly) (at position) {
 		}
 	})
 	return at
+}
+
+// awaitRunningWrites waits for the writes that began before a source that is Scree became read-only. MySQL does that in SET GLOBAL.
+// The first lock waits for DDL and account statements, the second for transactions, at all gateways. Both are held while the
+// channels catch up, in which time the other gateways learn of the variable. What has waited for the locks fails at its commit.
+func (m *migration) awaitRunningWrites(channels []string) {
+	lock := m.from.open("SET SESSION lock_wait_timeout = 5")
+	defer lock.close()
+	lock.exec("LOCK INSTANCE FOR BACKUP", "FLUSH TABLES WITH READ LOCK")
+	m.within(switchTimeout, errSwitchTimeout, func() { m.awaitLogEnd(channels, nil) })
+	lock.exec("UNLOCK TABLES", "UNLOCK INSTANCE") // fails if the connection, and with it the locks, were lost
 }
 
 // removeChannels ends the replication.

@@ -78,6 +78,10 @@ func (m *migration) compareSchemas() (*Comparison, []*table) {
 	if prepared, _ := m.preparedXA(); prepared != "" {
 		c.NotCompared = append(c.NotCompared, "the changes of the source's "+prepared)
 	}
+	if m.standbyChannel() != nil {
+		c.NotCompared[0] = strings.TrimSuffix(neverCompared, "; accounts")
+		c.Differences = append(c.Differences, m.compareAccounts()...)
+	}
 	existing := m.to.list("SHOW DATABASES")
 	for _, db := range m.databases {
 		if !containsFold(existing, db) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/reeflective/readline"
 
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -173,7 +174,7 @@ func (h *history) Dump() any { return h.statements }
 // mayContainPassword reports whether a statement may contain a password and must be omitted from the history.
 func mayContainPassword(text string) bool {
 	text = strings.ToLower(text)
-	return strings.Contains(text, "identified") || strings.Contains(text, "password")
+	return strings.Contains(text, "identified") || strings.Contains(text, "password") || objectstore.MentionsCredentials(text)
 }
 
 // DefaultHistoryFile returns the path of the history file in the user's home directory, or "" if there is no home directory.

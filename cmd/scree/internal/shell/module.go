@@ -31,10 +31,11 @@ func abbreviateModules(w export.Writer, columns []export.Column) export.Writer {
 func (a moduleAbbreviator) Row(cells []sql.RawBytes) error {
 	const marker = "LANGUAGE WASM\nAS '"
 	head, body, found := bytes.Cut(cells[a.column], []byte(marker))
-	if module, err := base64.StdEncoding.AppendDecode(nil, bytes.TrimSuffix(body, []byte("'"))); found && err == nil {
+	body, tail, _ := bytes.Cut(body, []byte("'")) // the tail ends the comment that hides the function from MySQL
+	if module, err := base64.StdEncoding.AppendDecode(nil, body); found && err == nil {
 		cells = slices.Clone(cells)
-		cells[a.column] = fmt.Appendf(nil, "%s%s%s%s' /* %d bytes; scree sql --batch --raw prints them */",
-			head, marker, schema.DigestPrefix, wasm.Digest(module), len(module))
+		cells[a.column] = fmt.Appendf(nil, "%s%s%s%s'%s /* %d bytes; scree sql --batch --raw prints them */",
+			head, marker, schema.DigestPrefix, wasm.Digest(module), tail, len(module))
 	}
 	return a.Writer.Row(cells)
 }

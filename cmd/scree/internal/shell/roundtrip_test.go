@@ -18,6 +18,7 @@ import (
 	"github.com/scree-db/scree/cmd/scree/internal/shell"
 	"github.com/scree-db/scree/sql-gateway/files/fileimport"
 	"github.com/scree-db/scree/sql-gateway/files/tabular"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -79,20 +80,16 @@ func fillRandom(t *testing.T, db *sql.DB, r *rand.Rand) (types []string) {
 			}
 		}
 	}
-	for _, statement := range []string{
-		"DROP TABLE IF EXISTS original, appended", "CREATE TABLE original (" + strings.Join(definitions, ", ") + ")",
-		"CREATE TABLE appended LIKE original",
-	} {
-		_, err := db.Exec(statement)
-		require.NoError(t, err)
-	}
+	sqltest.Exec(t, db,
+		"DROP TABLE IF EXISTS original, appended", "CREATE TABLE original ("+strings.Join(definitions, ", ")+")",
+		"CREATE TABLE appended LIKE original")
 	_, err := db.Exec("INSERT INTO original VALUES "+strings.Join(rows, ", "), args...)
 	require.NoError(t, err)
 	return types
 }
 
 // contents returns the rows of a table in a form that does not depend on the width of its types.
-func contents(t *testing.T, db *sql.DB, table string, types []string) (out []string) {
+func contents(t *testing.T, db *sql.DB, table string, types []string) []string {
 	var columns []string
 	for i, sqlType := range types {
 		column := fmt.Sprintf("col%c", 'a'+i)
@@ -101,16 +98,7 @@ func contents(t *testing.T, db *sql.DB, table string, types []string) (out []str
 		}
 		columns = append(columns, "QUOTE("+column+")")
 	}
-	rows, err := db.Query("SELECT CONCAT_WS(', ', " + strings.Join(columns, ", ") + ") FROM " + table)
-	require.NoError(t, err)
-	defer rows.Close()
-	for rows.Next() {
-		var row string
-		require.NoError(t, rows.Scan(&row))
-		out = append(out, row)
-	}
-	require.NoError(t, rows.Err())
-	return out
+	return sqltest.Column[string](t, db, "SELECT CONCAT_WS(', ', "+strings.Join(columns, ", ")+") FROM "+table)
 }
 
 // Random tables that the shell exports are imported unchanged, as new tables and into existing ones. Only the batch format needs an

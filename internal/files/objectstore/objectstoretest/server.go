@@ -39,6 +39,8 @@ type Server struct {
 	mu       sync.Mutex
 	objects  map[string][]byte // by bucket/name
 	uploads  map[string]map[int][]byte
+	metadata map[string]http.Header // by bucket/name, and by the ID of an upload
+	uploadID int
 	breakAt  int64
 	requests map[string]int
 	hook     func(w http.ResponseWriter, r *http.Request) bool
@@ -47,6 +49,7 @@ type Server struct {
 // Start runs a server on 127.0.0.1 until the test ends.
 func Start(t testing.TB) *Server {
 	s := &Server{objects: make(map[string][]byte), uploads: make(map[string]map[int][]byte), requests: make(map[string]int)}
+	s.metadata = make(map[string]http.Header)
 	s.http = httptest.NewUnstartedServer(s)
 	s.http.Config.BaseContext = func(net.Listener) context.Context { return t.Context() } // Close waits for the handlers
 	s.http.Start()
@@ -133,10 +136,12 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}{})
 	case key == "":
 		s.list(w, bucket+"/", q)
+	case r.Header.Get("If-None-Match") == "*" && s.has(name):
+		WriteError(w, http.StatusPreconditionFailed, "PreconditionFailed")
 	case q.Has("uploads") || q.Has("uploadId"):
-		s.multipart(w, r.Method, name, q, body)
+		s.multipart(w, r, name, body)
 	case r.Method == http.MethodPut:
-		s.objects[name] = body
+		s.objects[name], s.metadata[name] = body, r.Header
 		w.Header().Set("ETag", etag(body))
 	case r.Method == http.MethodDelete:
 		delete(s.objects, name)
@@ -144,6 +149,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		s.get(w, r, name)
 	}
+}
+
+func (s *Server) has(name string) bool {
+	_, ok := s.objects[name]
+	return ok
 }
 
 func etag(b []byte) string {
@@ -242,32 +252,47 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, name string) {
 		return
 	}
 	w.Header().Set("ETag", etag(object))
+	for key, values := range s.metadata[name] {
+		if strings.HasPrefix(key, "X-Amz-Meta-") {
+			w.Header()[key] = values
+		}
+	}
 	w.Header().Set("Last-Modified", "Tue, 22 Dec 2026 10:00:00 GMT")
-	from, status := 0, http.StatusOK
+	if want := r.Header.Get("If-Match"); want != "" && want != etag(object) {
+		WriteError(w, http.StatusPreconditionFailed, "PreconditionFailed")
+		return
+	}
+	from, end, status := 0, len(object), http.StatusOK
 	if text, ok := strings.CutPrefix(r.Header.Get("Range"), "bytes="); ok {
 		var err error
-		if from, err = strconv.Atoi(strings.TrimSuffix(text, "-")); err != nil || from >= len(object) {
+		first, last, _ := strings.Cut(text, "-")
+		if n, err := strconv.Atoi(last); err == nil {
+			end = min(end, n+1)
+		}
+		if from, err = strconv.Atoi(first); err != nil || from >= end {
 			WriteError(w, http.StatusRequestedRangeNotSatisfiable, "InvalidRange")
 			return
 		}
 		status = http.StatusPartialContent
-		w.Header().Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", from, len(object)-1, len(object)))
+		w.Header().Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", from, end-1, len(object)))
 	}
-	w.Header().Set("Content-Length", strconv.Itoa(len(object)-from))
+	w.Header().Set("Content-Length", strconv.Itoa(end-from))
 	w.WriteHeader(status)
-	rest := object[from:]
+	rest := object[from:end]
 	if s.breakAt > 0 && int64(len(rest)) > s.breakAt {
 		rest = rest[:s.breakAt] // a body shorter than Content-Length closes the connection
 	}
 	_, _ = w.Write(rest) // the client may have disconnected
 }
 
-func (s *Server) multipart(w http.ResponseWriter, method, name string, q url.Values, body []byte) {
+func (s *Server) multipart(w http.ResponseWriter, r *http.Request, name string, body []byte) {
+	method, q := r.Method, r.URL.Query()
 	id := q.Get("uploadId")
 	switch {
 	case q.Has("uploads"):
-		id = strconv.Itoa(len(s.uploads) + 1)
-		s.uploads[id] = make(map[int][]byte)
+		s.uploadID++
+		id = strconv.Itoa(s.uploadID)
+		s.uploads[id], s.metadata[id] = make(map[int][]byte), r.Header
 		writeXML(w, struct {
 			XMLName  xml.Name `xml:"InitiateMultipartUploadResult"`
 			UploadId string   //nolint:revive // S3's name
@@ -283,12 +308,14 @@ func (s *Server) multipart(w http.ResponseWriter, method, name string, q url.Val
 		}
 		s.uploads[id][n] = body
 		w.Header().Set("ETag", etag(body))
+	case s.uploads[id] == nil:
+		WriteError(w, http.StatusNotFound, "NoSuchUpload")
 	default:
 		var object []byte
 		for _, n := range slices.Sorted(maps.Keys(s.uploads[id])) {
 			object = append(object, s.uploads[id][n]...)
 		}
-		s.objects[name] = object
+		s.objects[name], s.metadata[name] = object, s.metadata[id]
 		delete(s.uploads, id)
 		writeXML(w, struct {
 			XMLName xml.Name `xml:"CompleteMultipartUploadResult"`

@@ -2,7 +2,7 @@
 import { el, duration } from "./dom.js";
 
 const historyMax = 200;
-const secret = /IDENTIFIED|PASSWORD/i;
+const secret = /IDENTIFIED|PASSWORD|(ACCESS[-_]KEY|SESSION[-_]TOKEN)=/i;
 
 const read = (name) => {
   try {
@@ -44,7 +44,7 @@ export function notes({ open }) {
   return {
     history,
     saved,
-    // ran notes a statement, unless there is a password in it.
+    // ran notes a statement, unless there is a password or a key in it.
     ran(sql, db, ms, failed) {
       if (secret.test(sql)) return;
       const others = read("history").filter((n) => n.sql !== sql || n.db !== db);

@@ -1,4 +1,4 @@
-import { objects, ofCluster, view, SQLError } from "./api.js";
+import { get, objects, ofCluster, view, SQLError } from "./api.js";
 import { chart } from "./chart.js";
 import { el, count, duration, bytes, meter, grid, several } from "./dom.js";
 
@@ -10,6 +10,7 @@ export function overview() {
   const scope = el("span.soft");
   const notes = el("div");
   const stores = el("div");
+  const zones = el("div");
   const members = el("div");
   const backups = el("div");
   const period = el("select", { "aria-label": "Period", change: () => fill() }, Object.keys(periods).map((name) => el("option", name)));
@@ -20,10 +21,11 @@ export function overview() {
     if (!cards.matches(":hover")) cards.replaceChildren(...tiles(load.points), memoryTile(memory)); // not under the pointer that reads them
   };
   return {
-    nodes: [el("div.bar.title", el("h1", "Overview"), scope, el("label.soft.push", "The last ", period)), notes, cards, el("section.card", el("h2", "Stores"), stores), el("section.card", el("h2", "Backups"), backups), el("section.card", el("h2", "Cluster"), members)],
+    nodes: [el("div.bar.title", el("h1", "Overview"), scope, el("label.soft.push", "The last ", period)), notes, cards, el("section.card", el("h2", "Stores"), stores), zones, el("section.card", el("h2", "Backups"), backups), el("section.card", el("h2", "Cluster"), members)],
     async refresh() {
       const show = async (node, name, draw) => node.replaceChildren(await view(name).then(draw, note));
-      await Promise.all([show(stores, "stores", storeGrid), show(members, "cluster", memberGrid), show(backups, "backups", backupGrid), fill()]);
+      const showZones = async () => zones.replaceChildren(...(await get("zones").then(zoneCards, (error) => [zoneCard(note(error))])));
+      await Promise.all([show(stores, "stores", storeGrid), showZones(), show(members, "cluster", memberGrid), show(backups, "backups", backupGrid), fill()]);
     },
   };
 }
@@ -68,6 +70,21 @@ function storeGrid(rows) {
     { name: "Disk in use", get: (r) => 1 - size(r.AVAILABLE) / size(r.CAPACITY), show: disk },
     { name: "Up for", get: (r) => r.UPTIME },
   ]);
+}
+
+const zoneCard = (content) => el("section.card", el("h2", "Zones"), content);
+const survivalPills = { yes: "span.pill.good", no: "span.pill.bad", unknown: "span.pill" };
+
+// zoneCards is empty for a cluster without location labels.
+function zoneCards(rows) {
+  if (!rows.length) return [];
+  return [zoneCard(grid(rows, [
+    { name: "Zone", get: (r) => r.zone },
+    { name: "Stores", get: (r) => r.stores, num: true },
+    { name: "Placement drivers", get: (r) => r.placement_drivers, num: true },
+    { name: "Cluster survives its loss", get: (r) => r.survives_loss, show: (r) => el(survivalPills[r.survives_loss], r.survives_loss) },
+    { name: "Reason", get: (r) => r.reason },
+  ]))];
 }
 
 function disk(r) {

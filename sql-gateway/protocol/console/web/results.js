@@ -8,7 +8,7 @@ import { compare, isNumeric, typeName } from "./values.js";
 
 const rowHeight = 25;
 
-// result shows what a statement came to. origin is passed to downloads.
+// result shows what a statement came to. origin is passed to downloads and summary.
 export function result(r, origin) {
   const about = [r.warnings?.length && several(r.warnings.length, "warning"), r.elapsed_ms !== undefined && duration(r.elapsed_ms)];
   const head = el("div.bar.head", el("code.clip", { title: r.sql }, r.sql.trim().replace(/\s+/g, " ")));
@@ -18,7 +18,7 @@ export function result(r, origin) {
   if (!r.columns.length) return fill(node, head, [r.affected === undefined ? "done" : `${several(r.affected, "row")} changed`, ...about], ...notes);
   about.unshift(`${r.truncated ? "the first " : ""}${several(r.rows.length, "row")}`);
   if (isPlan(r)) return fill(node, head, about.slice(r.truncated ? 0 : 1), plan(r), ...notes);
-  const views = switcher({ Rows: () => grid(r), Summary: () => summary(r), ...(canChart(r) && { Chart: () => resultChart(r) }) });
+  const views = switcher({ Rows: () => grid(r), Summary: () => summary(r, origin), ...(canChart(r) && { Chart: () => resultChart(r) }) });
   const copy = { type: "button", title: "Copy the rows shown, for a spreadsheet", click: () => navigator.clipboard.writeText(tabbed(r)) };
   const { menu, status } = downloads(r, origin);
   head.append(views.buttons, el("button.act.small", copy, "Copy"), menu);

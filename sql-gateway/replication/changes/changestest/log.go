@@ -170,6 +170,16 @@ func (r *reader) Ready() bool {
 	return r.seq < r.l.next()
 }
 
+// Complete implements changes.Reader.
+func (r *reader) Complete() uint64 {
+	r.l.mu.Lock()
+	defer r.l.mu.Unlock()
+	if r.seq < r.l.next() {
+		return 0
+	}
+	return r.l.resolvedTS
+}
+
 // Close implements changes.Reader.
 func (*reader) Close() {}
 
