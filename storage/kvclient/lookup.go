@@ -2,7 +2,6 @@ package kvclient
 
 import (
 	"context"
-	"errors"
 	"sync"
 )
 
@@ -20,40 +19,56 @@ type lookup struct {
 	err  error
 }
 
-// errLookAgain means that another caller's request has ended, so the cache may have the entry now.
-var errLookAgain = errors.New("a concurrent look-up has ended")
-
-// do returns the error of request. If one for the key is in flight, it instead waits, and returns that error or errLookAgain.
-func (s *sharedLookups[K]) do(ctx context.Context, key K, request func() error) error {
-	l, first := s.join(key)
-	if !first {
+// do returns once missing reports false, or with the result of request, which fills the cache. missing names the entry that the
+// cache lacks. If a request for that entry is in flight, do waits for it, and returns its error or calls missing again.
+//
+// missing runs under the mutex that ends a request. A caller therefore finds either the request or its result, and never repeats it.
+func (s *sharedLookups[K]) do(ctx context.Context, missing func() (K, bool), request func() error) error {
+	for {
+		key, l, first := s.join(missing)
+		switch {
+		case l == nil:
+			return nil
+		case first:
+			return s.run(ctx, key, l, request)
+		}
 		select {
 		case <-l.done:
-			return l.err
+			if l.err != nil {
+				return l.err
+			}
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 	}
-	defer s.end(key, l)
-	err := request()
-	if err != nil && ctx.Err() == nil {
-		l.err = err
-	}
-	return err
 }
 
-func (s *sharedLookups[K]) join(key K) (l *lookup, first bool) {
+// join returns the look-up of the missing entry, or nil if none is missing.
+func (s *sharedLookups[K]) join(missing func() (K, bool)) (key K, l *lookup, first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	key, ok := missing()
+	if !ok {
+		return key, nil, false
+	}
 	if l = s.inFlight[key]; l != nil {
-		return l, false
+		return key, l, false
 	}
 	if s.inFlight == nil {
 		s.inFlight = map[K]*lookup{}
 	}
-	l = &lookup{done: make(chan struct{}), err: errLookAgain}
+	l = &lookup{done: make(chan struct{})}
 	s.inFlight[key] = l
-	return l, true
+	return key, l, true
+}
+
+func (s *sharedLookups[K]) run(ctx context.Context, key K, l *lookup, request func() error) error {
+	defer s.end(key, l)
+	err := request()
+	if ctx.Err() == nil {
+		l.err = err
+	}
+	return err
 }
 
 func (s *sharedLookups[K]) end(key K, l *lookup) {

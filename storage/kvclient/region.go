@@ -142,20 +142,20 @@ func (c *regionCache) locateFirst(ctx context.Context, bo *Backoff, r KeyRange) 
 // lookUp returns the cached region of key, or the result of load. The bounds of a missing region are unknown, so callers share a
 // request if their keys lie in the same gap of the cache. Each result divides that gap.
 func (c *regionCache) lookUp(ctx context.Context, key []byte, load func() (*Region, error)) (r *Region, err error) {
-	for err = errLookAgain; errors.Is(err, errLookAgain); {
-		var gap []byte
-		if r = c.floor(key); r != nil {
-			if gap = r.Range.End; r.Range.contains(key) {
-				return r, nil
-			}
+	gap := func() (start string, missing bool) {
+		if r = c.floor(key); r == nil {
+			return "", true
 		}
-		r = nil
-		err = c.lookups.do(ctx, string(gap), func() (err error) {
-			r, err = load()
-			return err
-		})
+		return string(r.Range.End), !r.Range.contains(key)
 	}
-	return r, err
+	err = c.lookups.do(ctx, gap, func() (err error) {
+		r, err = load()
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 // loadRange caches the first regions of r. It returns the one of r's start, or nil.

@@ -2,7 +2,6 @@ package kvclient
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -112,21 +111,24 @@ func newStores(p Placement, d Dialer) *stores {
 }
 
 func (s *stores) get(ctx context.Context, id uint64) (Store, error) {
-	for {
-		s.mu.RLock()
-		st := s.byID[id]
-		s.mu.RUnlock()
-		if st != nil {
-			return st, nil
-		}
-		if st, err := s.connectOnce(ctx, id); !errors.Is(err, errLookAgain) {
-			return st, err
-		}
+	if st := s.cached(id); st != nil {
+		return st, nil
 	}
+	return s.connectOnce(ctx, id)
+}
+
+func (s *stores) cached(id uint64) Store {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.byID[id]
 }
 
 func (s *stores) connectOnce(ctx context.Context, id uint64) (st Store, err error) {
-	err = s.lookups.do(ctx, id, func() (err error) {
+	missing := func() (uint64, bool) {
+		st = s.cached(id)
+		return id, st == nil
+	}
+	err = s.lookups.do(ctx, missing, func() (err error) {
 		st, err = s.connect(ctx, id)
 		return err
 	})
