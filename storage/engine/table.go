@@ -114,7 +114,8 @@ func (e *Engine) IngestTables(tables []Table) error {
 			return errors.Join(fmt.Errorf("write table to ingest: %w", err), e.removeFiles(names))
 		}
 	}
-	if e.Pressure().Sublevels < batchedSublevelsMax {
+	sublevels := e.Pressure().Sublevels
+	if sublevels < batchedSublevelsMax {
 		e.compactions.postpone(ingestionGap)
 	} else {
 		e.compactions.postpone(0)
@@ -123,7 +124,7 @@ func (e *Engine) IngestTables(tables []Table) error {
 	e.presence.enter(&locks)
 	err := e.withInvalidation(spans, func() error {
 		stats, err := e.db.IngestWithStats(context.Background(), names)
-		e.overlaps.note(stats.MemtableOverlappingFiles > 0)
+		e.overlaps.note(stats.MemtableOverlappingFiles > 0 || e.Pressure().Sublevels > sublevels)
 		return err
 	})
 	e.presence.settle(&locks)
@@ -141,9 +142,9 @@ func (e *Engine) IngestTables(tables []Table) error {
 // store too: a compaction for each SSTable would slow the transaction down further.
 const ingestionGap, batchedSublevelsMax = 5 * time.Second, 4
 
-// overlapBackoff keeps ingestions from causing a flush each. One that overlaps the memtable waits until that is flushed. If this
-// happens repeatedly, others are writing among its keys, and the next tables go through the memtable. It is safe for concurrent
-// use.
+// overlapBackoff keeps ingestions from causing a flush or a compaction each. One that overlaps the memtable waits until that is
+// flushed, and one that overlaps level 0 adds a sublevel. If either happens repeatedly, others are writing among its keys. The next
+// tables then go through the memtable, which collects many of them in one sublevel. It is safe for concurrent use.
 type overlapBackoff struct {
 	streak   atomic.Int32 // consecutive ingestions that overlapped
 	diverted atomic.Int32 // how many are still to be diverted, if positive

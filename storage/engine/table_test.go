@@ -71,6 +71,18 @@ func TestIngestTables(t *testing.T) {
 	require.NoError(t, e.Close())
 }
 
+// Tables that all overlap each other do not each add a sublevel, even while no compaction runs.
+func TestOverlappingIngestionsKeepLevel0Shallow(t *testing.T) {
+	e := open(t, vfs.NewMem(), Options{DisableWAL: true, LateCompactions: true})
+	const ingestions = 2 * overlapDiversions
+	for i := range ingestions {
+		require.NoError(t, e.IngestTables(makeTables(t, e, fmt.Sprint(i))))
+		requireTables(t, e, fmt.Sprint(i))
+	}
+	require.Less(t, e.Pressure().Sublevels, ingestions/4)
+	require.NoError(t, e.Close())
+}
+
 // The fallback through the memtable writes the same data as an ingestion.
 func TestPutTablesMatchesIngestion(t *testing.T) {
 	e := openTables(t, vfs.NewMem())
