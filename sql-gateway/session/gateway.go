@@ -76,6 +76,7 @@ type Gateway struct {
 	Admission *admission.Queue
 	Slots     *admission.Slots
 	Packets   *admission.Packets
+	Retries   admission.RetryBudgets
 	Governor  *resourcegroup.Governor
 	Watches   *resourcegroup.Watches
 	Quotas    connections.Quotas

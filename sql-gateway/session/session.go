@@ -270,7 +270,7 @@ func (s *Session) MaxPacket() int { return int(s.vars.At(sysvar.MaxAllowedPacket
 
 // Close implements wire.Session.
 func (s *Session) Close() {
-	s.EndCommand()
+	s.admitted.Close(s.txn.TablesInUse() > 0)
 	s.txn.Rollback()
 	s.dropTemporary()
 	s.releaseUserLocks()

@@ -88,7 +88,7 @@ func (s *Session) admitText(ctx context.Context, text string, prepares bool) err
 	if len(text) < longText || s.admitted.TryAcquireSlot() {
 		return nil
 	}
-	return s.waitUnparsed(ctx, s.unparsedTimeLimit(text, prepares), s.acquireSlot)
+	return s.waitListed(ctx, unparsed, s.unparsedTimeLimit(text, prepares), s.acquireSlot)
 }
 
 // ReserveCommand implements wire.Session.
@@ -101,7 +101,7 @@ func (s *Session) ReserveCommand(ctx context.Context, c wire.LargeCommand) error
 	if c.Arrived && !inserts { // the rows of these get no syntax tree
 		c.Bytes += listItemBytes * bytes.Count(c.Text, []byte(","))
 	}
-	return s.waitUnparsed(ctx, s.unparsedTimeLimit(head, c.Prepares), func(ctx context.Context) error {
+	return s.waitListed(ctx, unparsed, s.unparsedTimeLimit(head, c.Prepares), func(ctx context.Context) error {
 		return s.admitted.ReservePacket(ctx, admission.PacketRequest{
 			Bytes: c.Bytes, Arrived: c.Arrived, Inserts: inserts, HoldsLocks: s.mayBlockOthers(),
 			Timeout: s.vars.At(sysvar.ScreeMemoryWaitTimeout).Seconds(), Notify: s.process.SetWaitingForMemory,
@@ -137,19 +137,42 @@ func (s *Session) timeLimit() time.Duration {
 }
 
 // EndCommand implements wire.Session.
-func (s *Session) EndCommand() {
-	s.admitted.EndCommand()
+func (s *Session) EndCommand(abandoned bool) {
+	s.admitted.EndCommand(abandoned)
 	s.queuedFor = 0
 }
 
-// unparsed is the key of the shape of all statements that wait before they are parsed. Their text may contain passwords.
-var unparsed = history.ShapeKey{Digest: strings.Repeat("0", 64)}
+// AdmitLogin subjects a new session to the retry budget of its account, and waits if the account is in a retry storm. Its error is
+// for the client.
+func (s *Session) AdmitLogin(ctx context.Context) error {
+	if s.isPeer() || !s.admitted.JoinBudget(&s.gw.Retries, s.account.String()) {
+		return nil
+	}
+	defer func() { s.queuedFor = 0 }() // the wait is no part of the first statement
+	return s.waitListed(ctx, loggingIn, 0, func(ctx context.Context) error {
+		s.process.SetWaitingForRetryBudget(true)
+		defer s.process.SetWaitingForRetryBudget(false)
+		return s.admitted.AwaitBudget(ctx)
+	})
+}
 
-// waitUnparsed lists the session as running during wait, so that it can be seen and killed. Its error is for the client.
-func (s *Session) waitUnparsed(ctx context.Context, limit time.Duration, wait func(context.Context) error) error {
+// placeholder stands for a statement in the activity history.
+type placeholder struct {
+	key  history.ShapeKey
+	text string
+}
+
+var (
+	// unparsed stands for all statements that wait before they are parsed. Their text may contain passwords.
+	unparsed  = placeholder{history.ShapeKey{Digest: strings.Repeat("0", 64)}, "(not parsed yet)"}
+	loggingIn = placeholder{history.ShapeKey{Digest: strings.Repeat("0", 63) + "1"}, "(login)"}
+)
+
+// waitListed lists the session as running during wait, so that it can be seen and killed. Its error is for the client.
+func (s *Session) waitListed(ctx context.Context, as placeholder, limit time.Duration, wait func(context.Context) error) error {
 	listed := connections.Statement{Since: time.Now(), Memory: new(atomic.Pointer[executor.Memory])}
 	if !s.quiet {
-		listed.Shape = s.gw.History.Local.Shapes.Of(unparsed, func() history.Shape { return history.Shape{Text: "(not parsed yet)"} })
+		listed.Shape = s.gw.History.Local.Shapes.Of(as.key, func() history.Shape { return history.Shape{Text: as.text} })
 	}
 	ctx = s.process.Start(ctx, listed, limit)
 	defer s.process.End()

@@ -22,16 +22,13 @@ type listeners struct {
 // acceptPause is the delay after a failed accept, so that running out of file descriptors does not cause a busy loop.
 const acceptPause = 10 * time.Millisecond
 
-// serve passes new connections to handle, and returns when the main listener is closed. That listener waits for pause after each.
-func (l *listeners) serve(tasks *taskgroup.Group, handle func(net.Conn), pause func() time.Duration) {
+// serve passes new connections to handle, and returns when the main listener is closed.
+func (l *listeners) serve(tasks *taskgroup.Group, handle func(net.Conn)) {
 	if l.socket != nil {
 		local := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} // Unix socket clients have no address
 		tasks.Go(func() { l.accept(l.socket, func(nc net.Conn) { handle(&relayedConn{nc, local}) }) })
 	}
-	l.accept(l.main, func(nc net.Conn) {
-		handle(nc)
-		time.Sleep(pause())
-	})
+	l.accept(l.main, handle)
 }
 
 func (l *listeners) accept(from net.Listener, handle func(net.Conn)) {
@@ -85,9 +82,10 @@ func (c *relayedConn) RemoteAddr() net.Addr { return c.client }
 // serveConn serves a connection in a new goroutine, and returns its id, or 0 if the server is closing.
 func (s *Server) serveConn(nc net.Conn, quiet bool, relay *wire.Relay) uint64 {
 	return s.gw.Connections.Accept(nc, s.gw.Peers.Member.Number(), quiet, func(id uint64) {
-		conn := wire.NewConn(id, nc, backend{s}, s.gw.Log)
+		_, relayed := nc.(*relayedConn)
+		conn := wire.NewConn(id, nc, backend{s, relayed}, s.gw.Log)
 		conn.CountIn(&s.gw.Connections.Totals.Traffic)
-		if _, relayed := nc.(*relayedConn); !relayed {
+		if !relayed {
 			conn.TrustProxies(s.cfg.Proxies)
 		}
 		if relay != nil {

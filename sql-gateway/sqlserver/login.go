@@ -26,7 +26,10 @@ const (
 )
 
 // backend adapts a Server to wire.Backend. It decides which clients may log in, and opens their sessions.
-type backend struct{ *Server }
+type backend struct {
+	*Server
+	relayed bool // the client uses the Unix socket, the console or Flight SQL, and has no retry budget
+}
 
 // Open implements wire.Backend.
 func (b backend) Open(ctx context.Context, c *wire.Conn) (wire.Session, error) {
@@ -34,6 +37,12 @@ func (b backend) Open(ctx context.Context, c *wire.Conn) (wire.Session, error) {
 	ses, err := b.gw.Open(ctx, c)
 	if err != nil {
 		return nil, err
+	}
+	if !b.relayed {
+		if err := ses.AdmitLogin(ctx); err != nil {
+			ses.Close()
+			return nil, err
+		}
 	}
 	b.sessions.Store(c.ID(), ses)
 	return ses, nil

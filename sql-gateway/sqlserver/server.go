@@ -215,7 +215,7 @@ func (s *Server) Serve(ctx context.Context) error {
 	s.jobs.Start()
 	s.startRecording()
 	defer context.AfterFunc(ctx, func() { _ = s.listeners.close() })() // Close reports its error
-	s.listeners.serve(s.gw.Tasks, func(nc net.Conn) { s.serveConn(nc, false, nil) }, s.gw.Slots.AcceptPause)
+	s.listeners.serve(s.gw.Tasks, func(nc net.Conn) { s.serveConn(nc, false, nil) })
 	return nil
 }
 

@@ -3,19 +3,22 @@ package admission
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/scree-db/scree/internal/invariants"
 )
 
-// Connection holds the slot and the packet memory of one session. SetBlocked is safe for concurrent use; the other methods belong
-// to the session. The zero value is that of a session that never waits.
+// Connection holds the slot and the packet memory of one session, and its place in a retry budget. SetBlocked is safe for concurrent
+// use; the other methods belong to the session. The zero value is that of a session that never waits.
 //
 // Invariant: while blocked is positive, the slot does not count.
 type Connection struct {
 	slots   *Slots
 	packets *Packets
-	packet  *packet // of the current command, or nil
+	packet  *packet      // of the current command, or nil
+	budget  *retryBudget // of its account, or nil
+	waited  atomic.Bool  // the current command has queued or blocked
 
 	mu         sync.Mutex // guards the fields below; the session reads hasSlot without it
 	hasSlot    bool
@@ -26,6 +29,28 @@ type Connection struct {
 
 // Init subjects a zero Connection to the queues of its gateway.
 func (c *Connection) Init(slots *Slots, packets *Packets) { c.slots, c.packets = slots, packets }
+
+// JoinBudget subjects the connection to the retry budget of an account. It reports whether the login must call AwaitBudget.
+func (c *Connection) JoinBudget(budgets *RetryBudgets, account string) (inStorm bool) {
+	c.budget = budgets.join(account)
+	return c.budget.inStorm.Load()
+}
+
+// AwaitBudget returns when the login may go on. It fails with the cause of ctx.
+func (c *Connection) AwaitBudget(ctx context.Context) error {
+	err := c.budget.await(ctx)
+	if err != nil {
+		c.leaveBudget(false)
+	}
+	return err
+}
+
+func (c *Connection) leaveBudget(passesPlace bool) {
+	if c.budget != nil {
+		c.budget.leave(passesPlace)
+		c.budget = nil
+	}
+}
 
 // TryAcquireSlot reports whether the session has a slot, or needs none.
 func (c *Connection) TryAcquireSlot() bool {
@@ -41,6 +66,7 @@ func (c *Connection) TryAcquireSlot() bool {
 
 // AcquireSlot waits for a slot after TryAcquireSlot has failed. It fails with the cause of ctx.
 func (c *Connection) AcquireSlot(ctx context.Context, class Class) error {
+	c.waited.Store(true)
 	g, err := c.slots.acquire(ctx, class)
 	if err == nil {
 		c.setSlot(g)
@@ -76,6 +102,7 @@ func (c *Connection) SetBlocked(blocked bool) {
 	before := c.blocked > 0
 	if c.blocked--; blocked {
 		c.blocked += 2
+		c.waited.Store(true)
 	}
 	if invariants.Enabled && c.blocked < 0 {
 		invariants.Failf("a connection resumes more often than it blocks")
@@ -114,6 +141,7 @@ func (c *Connection) ReservePacket(ctx context.Context, r PacketRequest) (err er
 	}
 	if c.packet == nil || !c.packet.covers(r.Bytes) {
 		c.releasePacket()
+		c.waited.Store(true)
 		if c.packet, err = c.packets.reserve(ctx, r.Bytes, r.HoldsLocks || r.Arrived, r.Timeout, r.Notify); err != nil {
 			return err
 		}
@@ -142,8 +170,24 @@ func (c *Connection) releasePacket() {
 	}
 }
 
-// EndCommand returns all that the session holds.
-func (c *Connection) EndCommand() {
+// EndCommand returns the slot and the packet memory. abandoned is set if the client has disconnected during the command.
+func (c *Connection) EndCommand(abandoned bool) {
 	c.ReleaseSlot()
 	c.releasePacket()
+	switch waited := c.waited.Swap(false); {
+	case c.budget == nil:
+	case !abandoned:
+		c.budget.noteCommand()
+	case waited: // a statement that is merely slow is no sign of overload
+		c.budget.noteTimeout()
+		c.leaveBudget(false)
+	}
+}
+
+// Close returns all that the session holds. A client that leaves in a transaction may have timed out between two commands, so its
+// place in the retry budget lapses.
+func (c *Connection) Close(inTransaction bool) {
+	c.ReleaseSlot()
+	c.releasePacket()
+	c.leaveBudget(!inTransaction)
 }

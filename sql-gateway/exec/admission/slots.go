@@ -14,11 +14,8 @@ import (
 const (
 	// The limit stays between these numbers of slots for each core. The greater one protects the stores.
 	slotsPerCoreMin, slotsPerCoreMax = 8, 128
-	// delayTarget is the scheduling delay above which the limit falls. It is well below what raft and leases tolerate. In a
-	// retry storm, admitted statements must also end before their clients leave.
-	delayTarget, stormDelayTarget = 25 * time.Millisecond, 3 * time.Millisecond
-	// stormLogins is the number of connections that a gateway accepts in a retry storm, for each core and second.
-	stormLogins = 50
+	// delayTarget is the scheduling delay above which the limit falls. It is well below what raft and leases tolerate.
+	delayTarget = 25 * time.Millisecond
 	// The pauses between two measurements while statements wait, and while none does.
 	busyInterval, calmInterval = 2 * time.Millisecond, 20 * time.Millisecond
 	// A generation lasts until each holder has had quantum of CPU time. It also ends after stallTime with all slots there can be,
@@ -68,17 +65,6 @@ func (q *Slots) Stats() SlotStats {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return SlotStats{Waiting: int(q.waiting.Load()), Held: int(q.held.count()), Limit: int(q.limit.Load()), Waited: q.waited}
-}
-
-// AcceptPause returns how long the gateway should wait before it accepts another connection. Clients that time out connect again,
-// and their logins would take the CPU time that admitted statements need.
-func (q *Slots) AcceptPause() time.Duration {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.waiting.Load() == 0 || !q.list.inStorm(time.Now()) {
-		return 0
-	}
-	return time.Second / time.Duration(stormLogins*q.least/slotsPerCoreMin)
 }
 
 func (q *Slots) tryAcquire() (_ generation, ok bool) {
@@ -166,7 +152,7 @@ func (q *Slots) adjust(s overload.Sample) (pause time.Duration) {
 	defer q.mu.Unlock()
 	limit, held, period := q.limit.Load(), q.held.count(), generationMax
 	switch waiting := q.waiting.Load() > 0; {
-	case s.Delay > delayTarget, s.Delay > stormDelayTarget && q.list.inStorm(time.Now()):
+	case s.Delay > delayTarget:
 		limit -= limit / 4
 	case waiting && limit == q.most:
 		period = stallTime

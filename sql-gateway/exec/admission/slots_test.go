@@ -64,7 +64,7 @@ func (g *gateway) start(name string, wait func(context.Context, *client) error) 
 	ctx, cancel := context.WithCancel(g.Context())
 	c, done := new(client), make(chan struct{})
 	c.Init(g.slots, g.packets)
-	c.leave = func() { cancel(); <-done; c.EndCommand(); synctest.Wait() }
+	c.leave = func() { cancel(); <-done; c.Close(false); synctest.Wait() }
 	g.Cleanup(c.leave)
 	go func() {
 		defer close(done)
@@ -210,19 +210,6 @@ func TestRetryStormServesNewestFirst(t *testing.T) {
 	})
 }
 
-func TestRetryStormSlowsLogins(t *testing.T) {
-	withGateway(t, func(g *gateway) {
-		g.fillSlots()
-		for _, c := range g.statements(stormWaiters+1, medium)[1:] {
-			require.Zero(g, g.slots.AcceptPause())
-			c.leave()
-		}
-		require.Equal(g, time.Second/stormLogins, g.slots.AcceptPause())
-		time.Sleep(stormPeriod)
-		require.Zero(g, g.slots.AcceptPause())
-	})
-}
-
 // No slot is lost or counted twice, whenever statements block, give up or outlast their generation.
 func TestSlotsAreConserved(t *testing.T) {
 	withGateway(t, func(g *gateway) {
@@ -242,7 +229,7 @@ func TestSlotsAreConserved(t *testing.T) {
 						}
 					}
 					cancel()
-					c.EndCommand()
+					c.EndCommand(false)
 				}
 			})
 		}

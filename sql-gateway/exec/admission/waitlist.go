@@ -44,19 +44,7 @@ type waitList struct {
 	lines    [classes][]*waiter
 	served   [classes]time.Time
 	arrivals uint64
-	left     [stormWaiters]departure // the last ones, newest first
-}
-
-type departure struct {
-	at     time.Time
-	waited time.Duration
-}
-
-// Clients are in a retry storm while stormWaiters leave within stormPeriod.
-const stormWaiters, stormPeriod = 8, time.Second
-
-func (l *waitList) inStorm(now time.Time) bool {
-	return now.Sub(l.left[stormWaiters-1].at) < stormPeriod
+	left     departures
 }
 
 // isPatient reports whether a waiter has outlasted the timeouts of the clients that leave.
@@ -81,7 +69,7 @@ func (l *waitList) pop(now time.Time) *waiter {
 		}
 	}
 	line, at := l.lines[next], 0
-	if next != HoldsLocks && l.inStorm(now) && !l.isPatient(line[0], now) {
+	if next != HoldsLocks && l.left.inStorm(now) && !l.isPatient(line[0], now) {
 		at = len(line) - 1
 	}
 	l.served[next] = now
@@ -93,8 +81,7 @@ func (l *waitList) abandon(w *waiter, now time.Time) bool {
 	at, found := slices.BinarySearchFunc(l.lines[w.class], w, func(a, b *waiter) int { return cmp.Compare(a.arrival, b.arrival) })
 	if found {
 		l.removeAt(w.class, at)
-		copy(l.left[1:], l.left[:])
-		l.left[0] = departure{now, now.Sub(w.since)}
+		l.left.add(departure{now, now.Sub(w.since)})
 	}
 	return found
 }

@@ -20,8 +20,8 @@ type queueWatch struct {
 	reported time.Time // the last event about the current period; zero if there is none
 }
 
-// observe takes the length of the queue. resource completes "The process queues statements".
-func (w *queueWatch) observe(h *history.Recorder, now time.Time, length int, resource string) {
+// observe takes the length of the queue. what completes "The process queues".
+func (w *queueWatch) observe(h *history.Recorder, now time.Time, length int, what string) {
 	if queued := length > 0; queued != w.queued {
 		w.queued, w.since = queued, now
 	}
@@ -29,9 +29,9 @@ func (w *queueWatch) observe(h *history.Recorder, now time.Time, length int, res
 	case lasted < queuedMin:
 	case w.queued && now.Sub(w.reported) >= queuedRepeat:
 		w.reported = now
-		h.EventEnded(history.Pressure, min(lasted, queuedRepeat), "The process queues statements %s.", resource)
+		h.EventEnded(history.Pressure, min(lasted, queuedRepeat), "The process queues %s.", what)
 	case !w.queued && !w.reported.IsZero():
 		w.reported = time.Time{}
-		h.Event(history.Recovery, "The process no longer queues statements %s.", resource)
+		h.Event(history.Recovery, "The process no longer queues %s.", what)
 	}
 }

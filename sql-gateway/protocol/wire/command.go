@@ -14,9 +14,6 @@ var errQuit = errors.New("client quit")
 
 // commands reads and runs commands until one of them or the stream ends the connection.
 func (c *Conn) commands(ctx context.Context) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	c.net.gone = func() { cancel(errClientGone) }
 	c.net.free = func() bool { return !c.inTransaction() }
 	for {
 		b, refusal, err := c.nextCommand(ctx)
@@ -31,7 +28,7 @@ func (c *Conn) commands(ctx context.Context) error {
 		}
 		c.net.startWatch()
 		err = c.answer(ctx, b[0], b[1:], refusal)
-		if c.session.EndCommand(); err == nil {
+		if c.session.EndCommand(errors.Is(context.Cause(ctx), errClientGone)); err == nil {
 			c.relayStatus()
 			err = c.io.flush()
 		}

@@ -62,8 +62,8 @@ type Session interface {
 	MaxPacket() int
 	// ReserveCommand waits for the memory of a large command: before it is read, and again when all of it has arrived.
 	ReserveCommand(ctx context.Context, c LargeCommand) error
-	// EndCommand follows each command, also one that was refused.
-	EndCommand()
+	// EndCommand follows each command, also one that was refused. abandoned is set if its client has disconnected meanwhile.
+	EndCommand(abandoned bool)
 	// ResultCollation is the MySQL id of the collation that text in results is described with; 0: each column's own.
 	ResultCollation() uint16
 	// ResultsInOwnCharsets reports whether binary results have text in the character sets of their columns, instead of UTF-8.
@@ -202,10 +202,16 @@ func (c *Conn) Serve(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, func() { c.net.Close() })
 	defer stop()
 	defer c.endTLS()
-	if err := c.handshake(ctx); err != nil {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	c.net.gone = func() { cancel(errClientGone) }
+	err := c.handshake(ctx)
+	if c.session != nil { // even if the client has left before the last packet of its login
+		defer c.session.Close()
+	}
+	if err != nil {
 		return quiet(err)
 	}
-	defer c.session.Close()
 	defer c.closeStatements()
 	return quiet(c.commands(ctx))
 }
@@ -245,8 +251,8 @@ func (c *Conn) handshake(ctx context.Context) error {
 	if err := c.login(ctx, c.hello); err != nil {
 		return err
 	}
-	if c.session, err = c.backend.Open(ctx, c); err != nil {
-		return errors.Join(err, c.sendError(err))
+	if err := c.openSession(ctx); err != nil {
+		return err
 	}
 	c.io.limit = c.session.MaxPacket()
 	if err := errors.Join(c.beginLoginStep(), c.sendOK(OK{})); err != nil {
@@ -259,6 +265,20 @@ func (c *Conn) handshake(ctx context.Context) error {
 		return err
 	}
 	return c.net.SetDeadline(time.Time{})
+}
+
+// openSession watches the client meanwhile, because the backend may delay a login.
+func (c *Conn) openSession(ctx context.Context) (err error) {
+	c.net.startWatch()
+	c.session, err = c.backend.Open(ctx, c)
+	c.net.stopWatch()
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(context.Cause(ctx), errClientGone):
+		return errQuit
+	}
+	return errors.Join(err, c.beginLoginStep(), c.sendError(err))
 }
 
 func (c *Conn) startCompression() error {

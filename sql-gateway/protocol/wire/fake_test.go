@@ -38,6 +38,8 @@ type fakeServer struct {
 	collation uint16
 	// refusedValues is set if the last refused command has named its prepared statement.
 	refusedValues atomic.Bool
+	// delaysLogins makes Open succeed only when its client has left.
+	delaysLogins bool
 }
 
 // fakeResult is a result set, an OK, or an error. echo makes a prepared statement answer with its own parameters; run does
@@ -66,7 +68,8 @@ type fakeSession struct {
 	replica Replica
 	dumped  *DumpRequest
 
-	inTransaction atomic.Bool
+	inTransaction, abandoned atomic.Bool
+	closed                   chan struct{}
 }
 
 func startFake(t *testing.T, proxies ...netip.Prefix) *fakeServer {
@@ -124,9 +127,11 @@ func (f *fakeServer) TLS() *tls.Config { return f.tls }
 
 func (f *fakeServer) Login(context.Context, *Login) error { return nil }
 
-func (f *fakeServer) Open(_ context.Context, c *Conn) (Session, error) {
-	s := &fakeSession{srv: f, conn: c, db: c.DB()}
-	f.opened <- s
+func (f *fakeServer) Open(ctx context.Context, c *Conn) (Session, error) {
+	s := &fakeSession{srv: f, conn: c, db: c.DB(), closed: make(chan struct{})}
+	if f.opened <- s; f.delaysLogins {
+		<-ctx.Done()
+	}
 	return s, nil
 }
 
@@ -240,8 +245,8 @@ func (s *fakeSession) Status() uint16 {
 	}
 	return mysql.ServerStatusAutocommit
 }
-func (s *fakeSession) Timeouts() Timeouts { return s.srv.timeouts }
-func (s *fakeSession) EndCommand()        {}
+func (s *fakeSession) Timeouts() Timeouts        { return s.srv.timeouts }
+func (s *fakeSession) EndCommand(abandoned bool) { s.abandoned.Store(abandoned) }
 
 // The session has no memory for a command of about refusedCommand bytes. One of about delayedCommand waits for fakeServer.memory.
 const refusedCommand, delayedCommand = 777 << 10, 33 << 10
@@ -261,7 +266,7 @@ func (s *fakeSession) MaxPacket() int           { return 64 << 20 }
 func (s *fakeSession) VectorsAsText() bool      { return false }
 func (s *fakeSession) ResultCollation() uint16  { return s.srv.collation }
 func (s *fakeSession) Location() *time.Location { return time.UTC }
-func (s *fakeSession) Close()                   {}
+func (s *fakeSession) Close()                   { close(s.closed) }
 
 func (s *fakeSession) Buffer(types []*tipb.FieldType) RowBuffer {
 	return executor.NewRowBuffer(types, nil, nil)

@@ -47,6 +47,7 @@ func (c *Conn) readLarge(ctx context.Context, size int) (b []byte, refusal, err 
 	refusal = c.session.ReserveCommand(ctx, c.describeCommand(b, len(b), true))
 	// The end of the stream lies behind the command, so the client could not be watched meanwhile.
 	if waited+time.Since(begin) >= watchAfter && c.net.hasEnded() {
+		c.session.EndCommand(true)
 		return nil, nil, errQuit
 	}
 	return b, refusal, nil

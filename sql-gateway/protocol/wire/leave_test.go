@@ -1,8 +1,10 @@
 package wire
 
 import (
+	"context"
 	"errors"
 	"io"
+	"net"
 	"testing"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -46,4 +48,34 @@ func TestLeaveAndDismissCloseIdleConnections(t *testing.T) {
 		_, err = busy.net.Read(make([]byte, 1))
 		require.True(t, errors.Is(err, io.EOF), "%v", err)
 	}
+}
+
+// A delayed login notices that its client has left. Its session is closed although the login could not be completed.
+func TestClientLeavesDuringItsLogin(t *testing.T) {
+	f := startFake(t)
+	f.delaysLogins = true
+	c := dialRaw(t, f)
+	c.sendHello(0)
+	s := <-f.opened
+	require.NoError(t, c.net.(*net.TCPConn).SetLinger(0))
+	require.NoError(t, c.net.Close())
+	<-s.closed
+}
+
+func TestSessionLearnsOfAbandonedCommand(t *testing.T) {
+	f := startFake(t)
+	f.results["wait"] = fakeResult{run: func(ctx context.Context, _ *Writer) error {
+		<-ctx.Done()
+		return ctx.Err()
+	}}
+	c := dialRaw(t, f)
+	c.login(0)
+	s := <-f.opened
+	c.command(mysql.ComPing, nil)
+	require.False(t, s.abandoned.Load())
+	c.resetSequence()
+	c.put(append([]byte{mysql.ComQuery}, "wait"...))
+	require.NoError(t, c.net.Close())
+	<-s.closed
+	require.True(t, s.abandoned.Load())
 }

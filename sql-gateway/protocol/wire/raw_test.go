@@ -41,6 +41,11 @@ func dialRaw(t *testing.T, f *fakeServer) *rawClient {
 
 // login answers the greeting as a client of the given capabilities.
 func (c *rawClient) login(caps uint32) {
+	c.sendHello(caps)
+	require.Equal(c.t, byte(mysql.OKHeader), c.get()[0])
+}
+
+func (c *rawClient) sendHello(caps uint32) {
 	b := binary.LittleEndian.AppendUint32(nil, caps|mysql.ClientProtocol41|mysql.ClientSecureConnection|mysql.ClientPluginAuth)
 	b = binary.LittleEndian.AppendUint32(b, 1<<24)
 	b = append(b, 45)
@@ -48,7 +53,6 @@ func (c *rawClient) login(caps uint32) {
 	b = append(b, "root\x00\x00"...)
 	b = append(b, mysql.AuthNativePassword+"\x00"...)
 	c.put(b)
-	require.Equal(c.t, byte(mysql.OKHeader), c.get()[0])
 }
 
 func (c *rawClient) put(payload []byte) {

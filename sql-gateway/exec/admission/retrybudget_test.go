@@ -1,0 +1,193 @@
+package admission
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+// budgetTest has the retry budgets of a gateway, in a bubble with a fake clock.
+type budgetTest struct {
+	*gateway
+	budgets RetryBudgets
+}
+
+func withBudgets(t *testing.T, test func(*budgetTest)) {
+	withGateway(t, func(g *gateway) {
+		b := &budgetTest{gateway: g}
+		g.Cleanup(func() { // after those of the connections
+			time.Sleep(time.Minute)
+			require.Zero(g, b.budgets.Stats().Waiting)
+			require.Empty(g, b.budgets.accounts)
+		})
+		test(b)
+	})
+}
+
+func (b *budgetTest) await(ctx context.Context, c *Connection, account string) error {
+	if c.JoinBudget(&b.budgets, account) {
+		return c.AwaitBudget(ctx)
+	}
+	return nil
+}
+
+func (b *budgetTest) logins(n int, account string) (list []*client) {
+	for range n {
+		list = append(list, b.start(account, func(ctx context.Context, c *client) error { return b.await(ctx, &c.Connection, account) }))
+	}
+	return list
+}
+
+// timeOut ends a connection whose command waits for a lock.
+func timeOut(c *Connection) {
+	c.SetBlocked(true)
+	c.SetBlocked(false)
+	c.EndCommand(true)
+	c.Close(false)
+}
+
+// beginStorm returns the connections that have used up the first logins of a storm of the account app.
+func (b *budgetTest) beginStorm() []*client {
+	for _, c := range b.logins(stormWaiters, "app") {
+		timeOut(&c.Connection)
+	}
+	first := b.logins(stormWaiters, "app")
+	require.Len(b, b.admitted(), 2*stormWaiters)
+	return first
+}
+
+func TestStormDelaysOnlyItsAccount(t *testing.T) {
+	withBudgets(t, func(b *budgetTest) {
+		b.beginStorm()
+		b.logins(1, "app")
+		b.logins(1, "root")
+		require.Equal(b, []string{"root"}, b.admitted())
+		require.Equal(b, 1, b.budgets.Stats().Waiting)
+	})
+}
+
+func TestSlowStatementsAndFewTimeoutsAreNoStorm(t *testing.T) {
+	withBudgets(t, func(b *budgetTest) {
+		for _, c := range b.logins(100, "app") {
+			c.SetBlocked(true)
+			c.SetBlocked(false)
+			c.EndCommand(false)
+			c.EndCommand(true) // a later command, which has not waited
+		}
+		for _, c := range b.logins(100, "app") {
+			timeOut(&c.Connection)
+			time.Sleep(stormPeriod / (stormWaiters - 1))
+			require.False(b, b.budgets.accounts["app"].inStorm.Load())
+			time.Sleep(time.Millisecond)
+		}
+	})
+}
+
+func TestCommandsAndNormalEndsEarnLogins(t *testing.T) {
+	withBudgets(t, func(b *budgetTest) {
+		connected, waiting := b.beginStorm(), b.logins(10, "app")
+		waiting[0].leave()
+		connected[0].Close(true)
+		timeOut(&connected[1].Connection)
+		require.Empty(b, b.admitted())
+		connected[2].Close(false)
+		require.Len(b, b.admitted(), 1)
+		for range 3 * commandsPerLogin {
+			connected[3].EndCommand(false)
+		}
+		time.Sleep(refillInterval)
+		require.Len(b, b.admitted(), 3)
+	})
+}
+
+func TestUnusedLoginsLapse(t *testing.T) {
+	withBudgets(t, func(b *budgetTest) {
+		for _, c := range b.beginStorm() {
+			c.Close(false)
+		}
+		time.Sleep(time.Second)
+		b.logins(1, "app")
+		require.Empty(b, b.admitted())
+	})
+}
+
+// Without further timeouts the budget grows, so that a pool is refilled although it runs no command.
+func TestStormEnds(t *testing.T) {
+	withBudgets(t, func(b *budgetTest) {
+		b.beginStorm()
+		b.logins(100, "app")
+		time.Sleep(time.Second)
+		require.InDelta(b, 100/loginWait.Seconds(), len(b.admitted()), 2)
+		time.Sleep(5 * time.Second)
+		require.Zero(b, b.budgets.Stats().Waiting)
+		b.admitted()
+		b.logins(100, "app")
+		require.Len(b, b.admitted(), 100)
+	})
+}
+
+// Clients queue for one lock, and time out after a second. Twice as many as it can serve in that time would all time out.
+func TestBudgetKeepsGoodputInStorm(t *testing.T) {
+	withBudgets(t, func(b *budgetTest) {
+		const clients, service, period = 200, 10 * time.Millisecond, 30 * time.Second
+		running, stop := context.WithTimeout(b.Context(), period)
+		defer stop()
+		lock := make(chan struct{}, 1)
+		update := func() bool {
+			ctx, cancel := context.WithTimeout(running, time.Second)
+			defer cancel()
+			select {
+			case lock <- struct{}{}:
+				time.Sleep(service)
+				<-lock
+			case <-ctx.Done():
+			}
+			return ctx.Err() == nil
+		}
+		var commits, slowLogins atomic.Int64
+		var all sync.WaitGroup
+		for range clients {
+			all.Go(func() {
+				for c, begin := new(Connection), time.Now(); running.Err() == nil; begin = time.Now() {
+					if b.await(running, c, "app") != nil {
+						return
+					}
+					if time.Since(begin) > loginWait*5/4 {
+						slowLogins.Add(1)
+					}
+					for update() {
+						commits.Add(1)
+						c.EndCommand(false)
+					}
+					timeOut(c)
+				}
+			})
+		}
+		all.Wait()
+		synctest.Wait()
+		require.Greater(b, float64(commits.Load()), 0.8*float64(period/service))
+		require.Zero(b, slowLogins.Load())
+	})
+}
+
+// BenchmarkUncontended measures what admission adds to a statement without overload.
+func BenchmarkUncontended(b *testing.B) {
+	slots, budgets := NewSlots(1<<10, nil), new(RetryBudgets)
+	b.RunParallel(func(pb *testing.PB) {
+		var c Connection
+		c.Init(slots, nil)
+		c.JoinBudget(budgets, "app")
+		defer c.Close(false)
+		for pb.Next() {
+			c.TryAcquireSlot()
+			c.SetBlocked(true)
+			c.SetBlocked(false)
+			c.EndCommand(false)
+		}
+	})
+}
