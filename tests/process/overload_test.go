@@ -109,6 +109,9 @@ func TestOverload(t *testing.T) {
 			c := startFaultyNodes(t, limit.name == "slow disk", "--config",
 				tempFile(t, "scree.toml", fmt.Sprintf(`memory-limit = "%dMiB"`, limit.memoryMiB)))
 			c.gatherLeaders()
+			// Every new leader then stands for a lost one.
+			_, stderr, code := scree(t, "ctl", "scheduler", "pause", "balance-hot-region-scheduler", "--pd", c.addr(2379, 0))
+			require.Zero(t, code, stderr)
 			for _, load := range loads {
 				row := append([]string{load.name, limit.name}, runOverload(c, load, limit)...)
 				table = append(table, "| "+strings.Join(row, " | ")+" |")
