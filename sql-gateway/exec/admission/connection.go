@@ -9,22 +9,23 @@ import (
 	"github.com/scree-db/scree/internal/invariants"
 )
 
-// Connection holds the slot and the packet memory of one session, and its place in a retry budget. SetBlocked is safe for concurrent
-// use; the other methods belong to the session. The zero value is that of a session that never waits.
+// Connection holds the slot and the packet memory of one session, and its place in a retry budget. SetBlocked and NoteQueued are safe for
+// concurrent use; the other methods belong to the session. The zero value is that of a session that never waits.
 //
 // Invariant: while blocked is positive, the slot does not count.
 type Connection struct {
 	slots   *Slots
 	packets *Packets
-	packet  *packet      // of the current command, or nil
-	budget  *retryBudget // of its account, or nil
-	waited  atomic.Bool  // the current command has queued or blocked
+	packet  *packet     // of the current command, or nil
+	queued  atomic.Bool // the current command has been in a queue; written under mu
 
-	mu         sync.Mutex // guards the fields below; the session reads hasSlot without it
-	hasSlot    bool
-	generation generation
-	blocked    int
-	insert     *packet // packet, while its reservation lasts for packetInsertTime
+	mu             sync.Mutex // guards the fields below; the session reads hasSlot and budget without it
+	hasSlot        bool
+	generation     generation
+	blocked        int
+	insert         *packet      // packet, while its reservation lasts for packetInsertTime
+	budget         *retryBudget // of its account, or nil
+	countsAsQueued bool         // in budget.queued
 }
 
 // Init subjects a zero Connection to the queues of its gateway.
@@ -32,8 +33,11 @@ func (c *Connection) Init(slots *Slots, packets *Packets) { c.slots, c.packets =
 
 // JoinBudget subjects the connection to the retry budget of an account. It reports whether the login must call AwaitBudget.
 func (c *Connection) JoinBudget(budgets *RetryBudgets, account string) (inStorm bool) {
-	c.budget = budgets.join(account)
-	return c.budget.inStorm.Load()
+	budget := budgets.join(account)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.budget = budget
+	return budget.inStorm.Load()
 }
 
 // AwaitBudget returns when the login may go on. It fails with the cause of ctx.
@@ -46,9 +50,30 @@ func (c *Connection) AwaitBudget(ctx context.Context) error {
 }
 
 func (c *Connection) leaveBudget(passesPlace bool) {
-	if c.budget != nil {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.clearQueued(); c.budget != nil {
 		c.budget.leave(passesPlace)
 		c.budget = nil
+	}
+}
+
+// NoteQueued records that the current command queues behind others: for a slot, for the memory of its packet, or for row locks. Only
+// the timeout of such a command is a sign that too many clients compete.
+func (c *Connection) NoteQueued() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.queued.Swap(true) && c.budget != nil && c.budget.inStorm.Load() {
+		c.countsAsQueued = true
+		c.budget.queued.Add(1)
+	}
+}
+
+// clearQueued undoes NoteQueued. The caller holds mu.
+func (c *Connection) clearQueued() {
+	if c.queued.Store(false); c.countsAsQueued {
+		c.countsAsQueued = false
+		c.budget.queued.Add(-1)
 	}
 }
 
@@ -66,7 +91,7 @@ func (c *Connection) TryAcquireSlot() bool {
 
 // AcquireSlot waits for a slot after TryAcquireSlot has failed. It fails with the cause of ctx.
 func (c *Connection) AcquireSlot(ctx context.Context, class Class) error {
-	c.waited.Store(true)
+	c.NoteQueued()
 	g, err := c.slots.acquire(ctx, class)
 	if err == nil {
 		c.setSlot(g)
@@ -102,7 +127,6 @@ func (c *Connection) SetBlocked(blocked bool) {
 	before := c.blocked > 0
 	if c.blocked--; blocked {
 		c.blocked += 2
-		c.waited.Store(true)
 	}
 	if invariants.Enabled && c.blocked < 0 {
 		invariants.Failf("a connection resumes more often than it blocks")
@@ -141,7 +165,7 @@ func (c *Connection) ReservePacket(ctx context.Context, r PacketRequest) (err er
 	}
 	if c.packet == nil || !c.packet.covers(r.Bytes) {
 		c.releasePacket()
-		c.waited.Store(true)
+		c.NoteQueued()
 		if c.packet, err = c.packets.reserve(ctx, r.Bytes, r.HoldsLocks || r.Arrived, r.Timeout, r.Notify); err != nil {
 			return err
 		}
@@ -174,11 +198,17 @@ func (c *Connection) releasePacket() {
 func (c *Connection) EndCommand(abandoned bool) {
 	c.ReleaseSlot()
 	c.releasePacket()
-	switch waited := c.waited.Swap(false); {
+	queued := c.queued.Load()
+	if queued {
+		c.mu.Lock()
+		c.clearQueued()
+		c.mu.Unlock()
+	}
+	switch {
 	case c.budget == nil:
 	case !abandoned:
 		c.budget.noteCommand()
-	case waited: // a statement that is merely slow is no sign of overload
+	case queued:
 		c.budget.noteTimeout()
 		c.leaveBudget(false)
 	}

@@ -18,6 +18,8 @@ const (
 	commandsPerLogin = 50
 	// loginRateMin is the least number of logins that a second earns. It doubles with each second in which no client times out.
 	loginRateMin = 2
+	// idleLoginRate replaces it while no command of the account is queued, as when a pool is refilled after its process was killed.
+	idleLoginRate = 200
 	// loginWait is about the longest wait of a login. Many drivers give up after ten seconds.
 	loginWait = 8 * time.Second
 	// A budget is refilled at refillInterval. Each refill keeps unusedShare of the logins that nobody has taken.
@@ -47,6 +49,7 @@ type retryBudget struct {
 	account  string
 	inStorm  atomic.Bool  // written under the mutex
 	commands atomic.Int64 // that were completed since the last refill
+	queued   atomic.Int64 // running commands that have begun to queue during a storm
 
 	users    int // connections, and the goroutine that refills it
 	timeouts departures
@@ -86,8 +89,8 @@ func (b *retryBudget) leave(passesPlace bool) {
 		b.dispatch()
 	}
 	if b.users--; b.users == 0 {
-		if invariants.Enabled && (b.inStorm.Load() || len(b.waiting) > 0) {
-			invariants.Failf("the retry budget of %s is dropped with %d waiting logins", b.account, len(b.waiting))
+		if invariants.Enabled && (b.inStorm.Load() || len(b.waiting) > 0 || b.queued.Load() != 0) {
+			invariants.Failf("the retry budget of %s is dropped while in use", b.account)
 		}
 		delete(b.of.accounts, b.account)
 	}
@@ -134,7 +137,7 @@ func (b *retryBudget) noteCommand() {
 	}
 }
 
-// noteTimeout records that a client has left while its command waited.
+// noteTimeout records that a client has left while its command was queued.
 func (b *retryBudget) noteTimeout() {
 	b.of.mu.Lock()
 	defer b.of.mu.Unlock()
@@ -169,6 +172,9 @@ func (b *retryBudget) refill(now time.Time, period time.Duration) bool {
 		b.logins *= unusedShare
 	}
 	rate := max(loginRateMin*math.Exp2(min(calm.Seconds(), 30)), float64(len(b.waiting))/loginWait.Seconds())
+	if b.queued.Load() == 0 {
+		rate = max(rate, idleLoginRate)
+	}
 	b.logins += max(rate*period.Seconds(), float64(b.commands.Swap(0))/commandsPerLogin)
 	b.dispatch()
 	return true

@@ -45,19 +45,20 @@ func (b *budgetTest) logins(n int, account string) (list []*client) {
 
 // timeOut ends a connection whose command waits for a lock.
 func timeOut(c *Connection) {
-	c.SetBlocked(true)
-	c.SetBlocked(false)
+	c.NoteQueued()
 	c.EndCommand(true)
 	c.Close(false)
 }
 
-// beginStorm returns the connections that have used up the first logins of a storm of the account app.
+// beginStorm returns the connections that have used up the first logins of a storm of the account app. The command of the last one is
+// queued.
 func (b *budgetTest) beginStorm() []*client {
 	for _, c := range b.logins(stormWaiters, "app") {
 		timeOut(&c.Connection)
 	}
 	first := b.logins(stormWaiters, "app")
 	require.Len(b, b.admitted(), 2*stormWaiters)
+	first[stormWaiters-1].NoteQueued()
 	return first
 }
 
@@ -74,10 +75,11 @@ func TestStormDelaysOnlyItsAccount(t *testing.T) {
 func TestSlowStatementsAndFewTimeoutsAreNoStorm(t *testing.T) {
 	withBudgets(t, func(b *budgetTest) {
 		for _, c := range b.logins(100, "app") {
-			c.SetBlocked(true)
-			c.SetBlocked(false)
+			c.NoteQueued()
 			c.EndCommand(false)
-			c.EndCommand(true) // a later command, which has not waited
+			c.SetBlocked(true) // a later command sleeps
+			c.SetBlocked(false)
+			c.EndCommand(true)
 		}
 		for _, c := range b.logins(100, "app") {
 			timeOut(&c.Connection)
@@ -107,7 +109,7 @@ func TestCommandsAndNormalEndsEarnLogins(t *testing.T) {
 
 func TestUnusedLoginsLapse(t *testing.T) {
 	withBudgets(t, func(b *budgetTest) {
-		for _, c := range b.beginStorm() {
+		for _, c := range b.beginStorm()[:stormWaiters-1] {
 			c.Close(false)
 		}
 		time.Sleep(time.Second)
@@ -116,7 +118,17 @@ func TestUnusedLoginsLapse(t *testing.T) {
 	})
 }
 
-// Without further timeouts the budget grows, so that a pool is refilled although it runs no command.
+// A pool that runs no command is refilled quickly.
+func TestIdleAccountLogsInQuickly(t *testing.T) {
+	withBudgets(t, func(b *budgetTest) {
+		b.beginStorm()[stormWaiters-1].EndCommand(false)
+		b.logins(100, "app")
+		time.Sleep(time.Second*101/idleLoginRate + refillInterval)
+		require.Len(b, b.admitted(), 100)
+	})
+}
+
+// Without further timeouts the budget grows, even if a command stays queued.
 func TestStormEnds(t *testing.T) {
 	withBudgets(t, func(b *budgetTest) {
 		b.beginStorm()
@@ -160,7 +172,7 @@ func TestBudgetKeepsGoodputInStorm(t *testing.T) {
 					if time.Since(begin) > loginWait*5/4 {
 						slowLogins.Add(1)
 					}
-					for update() {
+					for c.NoteQueued(); update(); c.NoteQueued() {
 						commits.Add(1)
 						c.EndCommand(false)
 					}
@@ -186,6 +198,7 @@ func BenchmarkUncontended(b *testing.B) {
 		for pb.Next() {
 			c.TryAcquireSlot()
 			c.SetBlocked(true)
+			c.NoteQueued()
 			c.SetBlocked(false)
 			c.EndCommand(false)
 		}
