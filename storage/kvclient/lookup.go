@@ -22,7 +22,7 @@ type lookup struct {
 // do returns once missing reports false, or with the result of request, which fills the cache. missing names the entry that the
 // cache lacks. If a request for that entry is in flight, do waits for it, and returns its error or calls missing again.
 //
-// missing runs under the mutex that ends a request. A caller therefore finds either the request or its result, and never repeats it.
+// missing runs under the mutex that ends a request, so a caller finds either that request or its result.
 func (s *sharedLookups[K]) do(ctx context.Context, missing func() (K, bool), request func() error) error {
 	for {
 		key, l, first := s.join(missing)

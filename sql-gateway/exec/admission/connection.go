@@ -9,8 +9,8 @@ import (
 	"github.com/scree-db/scree/internal/invariants"
 )
 
-// Connection holds the slot and the packet memory of one session, and its place in a retry budget. SetBlocked and NoteQueued are safe for
-// concurrent use; the other methods belong to the session. The zero value is that of a session that never waits.
+// Connection holds the slot and the packet memory of one session, and its place in a retry budget. SetBlocked and NoteQueued are
+// safe for concurrent use; the other methods belong to the session. The zero value is that of a session that never waits.
 //
 // Invariant: while blocked is positive, the slot does not count.
 type Connection struct {
@@ -58,8 +58,8 @@ func (c *Connection) leaveBudget(passesPlace bool) {
 	}
 }
 
-// NoteQueued records that the current command queues behind others: for a slot, for the memory of its packet, or for row locks. Only
-// the timeout of such a command is a sign that too many clients compete.
+// NoteQueued records that the current command queues behind others: for a slot, for the memory of its packet, or for row locks.
+// Only the timeout of such a command is a sign that too many clients compete.
 func (c *Connection) NoteQueued() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -22,7 +22,7 @@ const (
 	idleLoginRate = 200
 	// loginWait is about the longest wait of a login. Many drivers give up after ten seconds.
 	loginWait = 8 * time.Second
-	// A budget is refilled at refillInterval. Each refill keeps unusedShare of the logins that nobody has taken.
+	// A budget is refilled at refillInterval. Each refill keeps unusedShare of the unused logins.
 	refillInterval, unusedShare = 10 * time.Millisecond, 0.9
 	// calmPeriod is for how long no client must have timed out before a storm ends.
 	calmPeriod = 1500 * time.Millisecond

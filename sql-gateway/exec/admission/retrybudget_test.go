@@ -50,8 +50,8 @@ func timeOut(c *Connection) {
 	c.Close(false)
 }
 
-// beginStorm returns the connections that have used up the first logins of a storm of the account app. The command of the last one is
-// queued.
+// beginStorm returns the connections that have used up the first logins of a storm of the account app. The command of the last
+// one is queued.
 func (b *budgetTest) beginStorm() []*client {
 	for _, c := range b.logins(stormWaiters, "app") {
 		timeOut(&c.Connection)
