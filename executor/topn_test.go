@@ -5,12 +5,14 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/spill"
 )
 
 // TopN returns the first rows of a stable sort, whatever the input order.
@@ -93,4 +95,20 @@ func TestTopNBreaksTiesLikeSort(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A top-N whose N rows do not fit in memory takes its threshold from the spilled runs, and so does not spill all of its input.
+func TestSpillingTopNDropsLaterRows(t *testing.T) {
+	const limit = 20 * column.BatchSize
+	spilled := func(rows int) int64 {
+		var written atomic.Int64
+		env := spilling(new(spill.MemFS), 256<<10)
+		env.Spill = env.Spill.Counting(&written)
+		in := integerRows(column.BatchSize, rows, func(i int) int { return i })
+		require.Len(t, integerResult(t, env, topNOf(leaf(0), limit, by(false, col(0, bigint))), in), limit)
+		return written.Load()
+	}
+	few := spilled(2 * limit)
+	require.Positive(t, few)
+	require.Less(t, spilled(8*limit), 2*few)
 }

@@ -25,6 +25,7 @@ func TestBarrierCoversPendingWrites(t *testing.T) {
 		c.publish(keys, mvcc.Lock{Type: mvcc.LockPut, StartTS: 5, OnePC: true}, 9)
 		require.Empty(t, c.pending(9), "the write commits at 10")
 		b := &storage.ReadBarrier{TS: 10, Pending: c.pending(10), Positions: []storage.LogPosition{{Region: 1}}}
+		require.LessOrEqual(t, len(b.Pending[0].Keys), pendingKeysMax)
 		for n := range 20 + 4*count {
 			between := count > pendingKeysMax && n > 10 && n < 6+4*count
 			for _, span := range []*Span{
