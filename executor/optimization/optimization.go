@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 )
 
@@ -37,7 +38,7 @@ func (id ID) String() string {
 	case id == SizeThresholds:
 		return sizeThresholdsName
 	case id >= firstRule:
-		return ruleNames[id]
+		return ruleNames[id-firstRule]
 	}
 	return fastPathNames[id]
 }
@@ -54,7 +55,7 @@ func (id ID) Applications() uint64 { return applications[id].Load() }
 // All lists the fast paths and rules, without [SizeThresholds].
 func All() []ID {
 	var all []ID
-	for id := range ID(len(ruleNames)) {
+	for id := range firstRule + ID(len(ruleNames)) {
 		if id.IsRule() || int(id) < len(fastPathNames) && fastPathNames[id] != "" {
 			all = append(all, id)
 		}
@@ -111,8 +112,9 @@ type UnknownError struct{ Name string }
 
 func (e *UnknownError) Error() string { return fmt.Sprintf("unknown optimization %q", e.Name) }
 
-// byName maps names to sets. "all" stands for every fast path and rule, and a removed optimization for none.
-var byName = func() map[string][]ID {
+// byName maps names to sets. "all" stands for every fast path and rule, and a removed optimization for none. It is built on first
+// use, when all rules have been declared.
+var byName = sync.OnceValue(func() map[string][]ID {
 	m := map[string][]ID{"all": All(), sizeThresholdsName: {SizeThresholds}}
 	for _, removed := range []string{"columnar_load", "exchange_rollup", "native_lock", "semi_join_to_aggregation"} {
 		m[removed] = nil
@@ -121,7 +123,7 @@ var byName = func() map[string][]ID {
 		m[id.String()] = []ID{id}
 	}
 	return m
-}()
+})
 
 // Parse reads a comma-separated list of names, ignoring case and spaces. Its error is an *UnknownError.
 func Parse(list string) (Set, error) {
@@ -142,7 +144,7 @@ func ParseKnown(list string) Set {
 func parse(list string) (s Set, firstUnknown string) {
 	for name := range strings.SplitSeq(list, ",") {
 		name = strings.TrimSpace(name)
-		ids, ok := byName[strings.ToLower(name)]
+		ids, ok := byName()[strings.ToLower(name)]
 		if !ok && firstUnknown == "" {
 			firstUnknown = name
 		}

@@ -1,233 +1,139 @@
 package optimization
 
 // Optimizer rules. docs/reference/optimizations.md describes each.
-const (
+var (
 	// Subqueries and common table expressions.
 
-	Decorrelation = firstRule + iota
-	SubqueryUnnesting
-	SubqueryCache
-	BatchedKeyAccess
-	JSONTableUnnesting
-	CTEPredicatePushdown
-	CTEColumnPruning
-	RecursiveStepReuse
+	Decorrelation        = rule("decorrelation")
+	SubqueryUnnesting    = rule("subquery_unnesting")
+	SubqueryCache        = rule("subquery_cache")
+	BatchedKeyAccess     = rule("batched_key_access")
+	JSONTableUnnesting   = rule("json_table_unnesting")
+	CTEPredicatePushdown = rule("cte_predicate_pushdown")
+	CTEColumnPruning     = rule("cte_column_pruning")
+	RecursiveStepReuse   = rule("recursive_step_reuse")
 
 	// Predicates and projections.
 
-	PredicatePushdown
-	PredicateBelowAggregation
-	PredicateBelowWindow
-	PredicateBelowUnion
-	DisjunctionFactoring
-	ImpliedPredicates
-	TransitivePredicates
-	ColumnPruning
-	ProjectionMerge
-	LateProjection
-	EarlyProjection
-	FunctionInlining
+	PredicatePushdown         = rule("predicate_pushdown")
+	PredicateBelowAggregation = rule("predicate_below_aggregation")
+	PredicateBelowWindow      = rule("predicate_below_window")
+	PredicateBelowUnion       = rule("predicate_below_union")
+	DisjunctionFactoring      = rule("disjunction_factoring")
+	ImpliedPredicates         = rule("implied_predicates")
+	TransitivePredicates      = rule("transitive_predicates")
+	ColumnPruning             = rule("column_pruning")
+	ProjectionMerge           = rule("projection_merge")
+	LateProjection            = rule("late_projection")
+	EarlyProjection           = rule("early_projection")
+	FunctionInlining          = rule("function_inlining")
 
 	// Joins.
 
-	JoinReorder
-	JoinSampling
-	AdaptiveReoptimization
-	RoleReversal
-	OuterJoinSimplification
-	OuterToAntiJoin
-	SemiToInnerJoin
-	SemiJoinPushdown
-	SemiJoinDeduplication
-	SemiJoinReduction
-	JoinBelowUnion
-	HashJoin
-	IndexJoin
-	BatchedJoin
-	FirstRowsJoin
-	JoinPredicatePushdown
-	BroadcastJoin
-	RangeBroadcast
-	ExchangeJoin
-	RuntimeFilter
+	JoinReorder             = rule("join_reorder")
+	JoinSampling            = rule("join_sampling")
+	AdaptiveReoptimization  = rule("adaptive_reoptimization")
+	RoleReversal            = rule("role_reversal")
+	OuterJoinSimplification = rule("outer_join_simplification")
+	OuterToAntiJoin         = rule("outer_to_anti_join")
+	SemiToInnerJoin         = rule("semi_to_inner_join")
+	SemiJoinPushdown        = rule("semi_join_pushdown")
+	SemiJoinDeduplication   = rule("semi_join_deduplication")
+	SemiJoinReduction       = rule("semi_join_reduction")
+	JoinBelowUnion          = rule("join_below_union")
+	HashJoin                = rule("hash_join")
+	IndexJoin               = rule("index_join")
+	BatchedJoin             = rule("batched_join")
+	FirstRowsJoin           = rule("first_rows_join")
+	JoinPredicatePushdown   = rule("join_predicate_pushdown")
+	BroadcastJoin           = rule("broadcast_join")
+	RangeBroadcast          = rule("range_broadcast")
+	ExchangeJoin            = rule("exchange_join")
+	RuntimeFilter           = rule("runtime_filter")
 
 	// Aggregations and windows.
 
-	MaterializedViewRewrite
-	MaterializedViewCache
-	AggregationElimination
-	DistinctElimination
-	GroupKeyElimination
-	GroupKeyDeferral
-	GroupKeyEncoding
-	EagerAggregation
-	PreAggregation
-	DistinctAggregateSplit
-	DistinctAggregateToGrouping
-	DistinctBitmaps
-	SumFactoring
-	VarianceDecomposition
-	AggregationPushdown
-	AggregationBelowUnion
-	ExchangeAggregation
-	HavingPushdown
-	RollupPreAggregation
-	RollupCascade
-	HashWindow
-	WindowTopN
+	MaterializedViewRewrite     = rule("materialized_view_rewrite")
+	MaterializedViewCache       = rule("materialized_view_cache")
+	AggregationElimination      = rule("aggregation_elimination")
+	DistinctElimination         = rule("distinct_elimination")
+	GroupKeyElimination         = rule("group_key_elimination")
+	GroupKeyDeferral            = rule("group_key_deferral")
+	GroupKeyEncoding            = rule("group_key_encoding")
+	EagerAggregation            = rule("eager_aggregation")
+	PreAggregation              = rule("pre_aggregation")
+	DistinctAggregateSplit      = rule("distinct_aggregate_split")
+	DistinctAggregateToGrouping = rule("distinct_aggregate_to_grouping")
+	DistinctBitmaps             = rule("distinct_bitmaps")
+	SumFactoring                = rule("sum_factoring")
+	VarianceDecomposition       = rule("variance_decomposition")
+	AggregationPushdown         = rule("aggregation_pushdown")
+	AggregationBelowUnion       = rule("aggregation_below_union")
+	ExchangeAggregation         = rule("exchange_aggregation")
+	HavingPushdown              = rule("having_pushdown")
+	RollupPreAggregation        = rule("rollup_pre_aggregation")
+	RollupCascade               = rule("rollup_cascade")
+	HashWindow                  = rule("hash_window")
+	WindowTopN                  = rule("window_top_n")
 
 	// Access paths, order and limits.
 
-	IndexAccess
-	RangeUnion
-	IndexMerge
-	StoreLookup
-	PartitionPruning
-	NamePruning
-	SortElimination
-	PartialSort
-	OrderedInList
-	MinMaxToTopN
-	LooseIndexScan
-	OrderedAggregation
-	SkipScan
-	LateRowLookup
-	VectorIndex
-	SpatialIndex
-	LimitPushdown
-	TopNPushdown
-	TopNBelowJoin
-	OwnWritesPushdown
-	OwnWritesPaging
+	IndexAccess        = rule("index_access")
+	RangeUnion         = rule("range_union")
+	IndexMerge         = rule("index_merge")
+	StoreLookup        = rule("store_lookup")
+	PartitionPruning   = rule("partition_pruning")
+	NamePruning        = rule("name_pruning")
+	SortElimination    = rule("sort_elimination")
+	PartialSort        = rule("partial_sort")
+	OrderedInList      = rule("ordered_in_list")
+	MinMaxToTopN       = rule("min_max_to_top_n")
+	LooseIndexScan     = rule("loose_index_scan")
+	OrderedAggregation = rule("ordered_aggregation")
+	SkipScan           = rule("skip_scan")
+	LateRowLookup      = rule("late_row_lookup")
+	VectorIndex        = rule("vector_index")
+	SpatialIndex       = rule("spatial_index")
+	LimitPushdown      = rule("limit_pushdown")
+	TopNPushdown       = rule("top_n_pushdown")
+	TopNBelowJoin      = rule("top_n_below_join")
+	OwnWritesPushdown  = rule("own_writes_pushdown")
+	OwnWritesPaging    = rule("own_writes_paging")
 
 	// Execution of small statements.
 
-	DirectRecordKeys
-	WorkspaceReuse
-	OperatorReuse
+	DirectRecordKeys = rule("direct_record_keys")
+	WorkspaceReuse   = rule("workspace_reuse")
+	OperatorReuse    = rule("operator_reuse")
 
 	// Exchanges between stores.
 
-	ExchangeStages
-	ExchangeRuntimeFilter
-	ExchangeElimination
-	RangeExchange
-	ExchangeWindow
-	ExchangeSort
-	ExchangePercentile
+	ExchangeStages        = rule("exchange_stages")
+	ExchangeRuntimeFilter = rule("exchange_runtime_filter")
+	ExchangeElimination   = rule("exchange_elimination")
+	RangeExchange         = rule("range_exchange")
+	ExchangeWindow        = rule("exchange_window")
+	ExchangeSort          = rule("exchange_sort")
+	ExchangePercentile    = rule("exchange_percentile")
 
 	// Transactions.
 
-	PiggybackedTimestamps
-	DeferredSnapshot
-	LocalReads
-	FollowerAcknowledgement
-	MultiRegionCommit
-	OnePhaseValidation
-	WritePrepared
+	PiggybackedTimestamps   = rule("piggybacked_timestamps")
+	DeferredSnapshot        = rule("deferred_snapshot")
+	LocalReads              = rule("local_reads")
+	FollowerAcknowledgement = rule("follower_acknowledgement")
+	MultiRegionCommit       = rule("multi_region_commit")
+	OnePhaseValidation      = rule("one_phase_validation")
+	WritePrepared           = rule("write_prepared")
 )
 
-var ruleNames = [...]string{
-	Decorrelation:               "decorrelation",
-	SubqueryUnnesting:           "subquery_unnesting",
-	SubqueryCache:               "subquery_cache",
-	BatchedKeyAccess:            "batched_key_access",
-	JSONTableUnnesting:          "json_table_unnesting",
-	CTEPredicatePushdown:        "cte_predicate_pushdown",
-	CTEColumnPruning:            "cte_column_pruning",
-	RecursiveStepReuse:          "recursive_step_reuse",
-	PredicatePushdown:           "predicate_pushdown",
-	PredicateBelowAggregation:   "predicate_below_aggregation",
-	PredicateBelowWindow:        "predicate_below_window",
-	PredicateBelowUnion:         "predicate_below_union",
-	DisjunctionFactoring:        "disjunction_factoring",
-	ImpliedPredicates:           "implied_predicates",
-	TransitivePredicates:        "transitive_predicates",
-	ColumnPruning:               "column_pruning",
-	ProjectionMerge:             "projection_merge",
-	LateProjection:              "late_projection",
-	EarlyProjection:             "early_projection",
-	FunctionInlining:            "function_inlining",
-	JoinReorder:                 "join_reorder",
-	JoinSampling:                "join_sampling",
-	AdaptiveReoptimization:      "adaptive_reoptimization",
-	RoleReversal:                "role_reversal",
-	OuterJoinSimplification:     "outer_join_simplification",
-	OuterToAntiJoin:             "outer_to_anti_join",
-	SemiToInnerJoin:             "semi_to_inner_join",
-	SemiJoinPushdown:            "semi_join_pushdown",
-	SemiJoinDeduplication:       "semi_join_deduplication",
-	SemiJoinReduction:           "semi_join_reduction",
-	JoinBelowUnion:              "join_below_union",
-	HashJoin:                    "hash_join",
-	IndexJoin:                   "index_join",
-	BatchedJoin:                 "batched_join",
-	FirstRowsJoin:               "first_rows_join",
-	JoinPredicatePushdown:       "join_predicate_pushdown",
-	BroadcastJoin:               "broadcast_join",
-	RangeBroadcast:              "range_broadcast",
-	ExchangeJoin:                "exchange_join",
-	RuntimeFilter:               "runtime_filter",
-	AggregationElimination:      "aggregation_elimination",
-	DistinctElimination:         "distinct_elimination",
-	GroupKeyElimination:         "group_key_elimination",
-	GroupKeyDeferral:            "group_key_deferral",
-	GroupKeyEncoding:            "group_key_encoding",
-	MaterializedViewRewrite:     "materialized_view_rewrite",
-	MaterializedViewCache:       "materialized_view_cache",
-	EagerAggregation:            "eager_aggregation",
-	PreAggregation:              "pre_aggregation",
-	DistinctAggregateSplit:      "distinct_aggregate_split",
-	DistinctAggregateToGrouping: "distinct_aggregate_to_grouping",
-	DistinctBitmaps:             "distinct_bitmaps",
-	SumFactoring:                "sum_factoring",
-	VarianceDecomposition:       "variance_decomposition",
-	AggregationPushdown:         "aggregation_pushdown",
-	AggregationBelowUnion:       "aggregation_below_union",
-	ExchangeAggregation:         "exchange_aggregation",
-	HavingPushdown:              "having_pushdown",
-	RollupPreAggregation:        "rollup_pre_aggregation",
-	RollupCascade:               "rollup_cascade",
-	HashWindow:                  "hash_window",
-	WindowTopN:                  "window_top_n",
-	IndexAccess:                 "index_access",
-	RangeUnion:                  "range_union",
-	IndexMerge:                  "index_merge",
-	StoreLookup:                 "store_lookup",
-	PartitionPruning:            "partition_pruning",
-	NamePruning:                 "name_pruning",
-	SortElimination:             "sort_elimination",
-	PartialSort:                 "partial_sort",
-	OrderedInList:               "ordered_in_list",
-	MinMaxToTopN:                "min_max_to_top_n",
-	LooseIndexScan:              "loose_index_scan",
-	OrderedAggregation:          "ordered_aggregation",
-	SkipScan:                    "skip_scan",
-	LateRowLookup:               "late_row_lookup",
-	VectorIndex:                 "vector_index",
-	SpatialIndex:                "spatial_index",
-	LimitPushdown:               "limit_pushdown",
-	TopNPushdown:                "top_n_pushdown",
-	TopNBelowJoin:               "top_n_below_join",
-	OwnWritesPushdown:           "own_writes_pushdown",
-	OwnWritesPaging:             "own_writes_paging",
-	DirectRecordKeys:            "direct_record_keys",
-	WorkspaceReuse:              "workspace_reuse",
-	OperatorReuse:               "operator_reuse",
-	ExchangeStages:              "exchange_stages",
-	ExchangeRuntimeFilter:       "exchange_runtime_filter",
-	ExchangeElimination:         "exchange_elimination",
-	RangeExchange:               "range_exchange",
-	ExchangeWindow:              "exchange_window",
-	ExchangeSort:                "exchange_sort",
-	ExchangePercentile:          "exchange_percentile",
-	PiggybackedTimestamps:       "piggybacked_timestamps",
-	DeferredSnapshot:            "deferred_snapshot",
-	LocalReads:                  "local_reads",
-	FollowerAcknowledgement:     "follower_acknowledgement",
-	MultiRegionCommit:           "multi_region_commit",
-	OnePhaseValidation:          "one_phase_validation",
-	WritePrepared:               "write_prepared",
+// ruleNames has the name of each rule, from firstRule on.
+var ruleNames []string
+
+// rule declares the next rule. Its ID depends on the order of declaration, and never leaves the process.
+func rule(name string) ID {
+	ruleNames = append(ruleNames, name)
+	return firstRule + ID(len(ruleNames)-1)
 }
 
 // InTransactionClient reports whether the transaction client applies the optimization. It counts that in its metrics, and does not
