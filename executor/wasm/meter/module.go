@@ -216,23 +216,19 @@ func (m *module) copyFunction() {
 	m.writeU32(index)
 }
 
-// readLimits reads the size range of a table or memory. Without a maximum, most is limit.
-func (m *module) readLimits(what string, limit uint32) (least, most uint32) {
+// copyLimits copies the size range of a table or memory. Without a maximum, that is limit.
+func (m *module) copyLimits(what string, limit uint32) {
 	flags := m.readByte()
 	if flags > 1 {
 		m.failf("shared and 64-bit memories and tables are not supported")
 	}
-	if least, most = m.readU32(), limit; flags == 1 {
+	least, most := m.readU32(), limit
+	if flags == 1 {
 		most = min(m.readU32(), limit)
 	}
 	if least > limit {
 		m.failf("%d %s exceed the limit of %d", least, what, limit)
 	}
-	return least, most
-}
-
-func (m *module) copyLimits(what string, limit uint32) {
-	least, most := m.readLimits(what, limit)
 	m.write(1)
 	m.writeU32(least)
 	m.writeU32(most)
