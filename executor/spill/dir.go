@@ -18,7 +18,6 @@ package spill
 import (
 	"fmt"
 	"io"
-	"strconv"
 	"sync"
 	"sync/atomic"
 
@@ -53,7 +52,7 @@ type files struct {
 
 // NewDir uses fs, which is empty. path is what errors call it; limit bounds the bytes of all files together, 0 does not.
 func NewDir(fs FS, path string, limit int64) *Dir {
-	return &Dir{files: &files{fs: fs, path: path, limit: limit}}
+	return &Dir{files: &files{fs: fs, path: path, limit: limit, buffers: sync.Pool{New: func() any { return new(frameBuffers) }}}}
 }
 
 // Counting returns a view of d that adds the bytes written through it to written, and to no other counter. The view has the same
@@ -77,8 +76,6 @@ func (d *Dir) Used() int64 { return d.used.Load() }
 
 // Suffix ends the name of every file.
 const Suffix = ".run"
-
-func (d *Dir) nextName() string { return strconv.FormatUint(d.names.Add(1), 36) + Suffix }
 
 // grow counts n bytes more.
 func (d *Dir) grow(n int64) error {
@@ -104,14 +101,14 @@ func (d *Dir) admit(used, n int64) error {
 	if err == nil && used > room-n {
 		err = fmt.Errorf("they have reached their limit of %d MiB, which is half of the disk's spare space", max(room+used-n, 0)/2>>20)
 	}
-	if err != nil {
-		return d.failed(err)
-	}
-	return nil
+	return d.failed(err)
 }
 
-// failed says which directory cannot take what memory cannot hold either.
+// failed says which directory cannot take what memory cannot hold either. It returns nil for nil.
 func (d *Dir) failed(err error) error {
+	if err == nil {
+		return nil
+	}
 	return &Error{Dir: d.path, err: err}
 }
 

@@ -3,6 +3,7 @@ package spill
 import (
 	"errors"
 	"io"
+	"strconv"
 )
 
 // File is a temporary file of raw bytes, for data that must be read several times.
@@ -14,12 +15,23 @@ type File struct {
 
 // Create makes an empty File. The caller closes the writer before it opens or removes the file.
 func (d *Dir) Create() (*File, io.WriteCloser, error) {
-	f := &File{dir: d, name: d.nextName()}
-	out, err := d.fs.Create(f.name)
+	f := &File{dir: d}
+	w, err := f.create()
 	if err != nil {
-		return nil, nil, d.failed(err)
+		return nil, nil, err
 	}
-	return f, &fileWriter{f, out}, nil
+	return f, w, nil
+}
+
+// create makes the file, and gives f its name.
+func (f *File) create() (*fileWriter, error) {
+	name := strconv.FormatUint(f.dir.names.Add(1), 36) + Suffix
+	out, err := f.dir.fs.Create(name)
+	if err != nil {
+		return nil, f.dir.failed(err)
+	}
+	f.name = name
+	return &fileWriter{f, out}, nil
 }
 
 // Keep copies all of r to a new File.
@@ -51,19 +63,11 @@ func (w *fileWriter) Write(p []byte) (int, error) {
 	}
 	w.f.size += int64(len(p))
 	n, err := w.out.Write(p)
-	if err != nil {
-		err = w.f.dir.failed(err)
-	}
-	return n, err
+	return n, w.f.dir.failed(err)
 }
 
 // Close implements io.Closer.
-func (w *fileWriter) Close() error {
-	if err := w.out.Close(); err != nil {
-		return w.f.dir.failed(err)
-	}
-	return nil
-}
+func (w *fileWriter) Close() error { return w.f.dir.failed(w.out.Close()) }
 
 // Size returns the file's size in bytes.
 func (f *File) Size() int64 { return f.size }
@@ -88,8 +92,5 @@ func (f *File) Open() (io.ReadCloser, error) {
 // Remove deletes the file. Its readers must have been closed.
 func (f *File) Remove() error {
 	f.dir.used.Add(-f.size)
-	if err := f.dir.fs.Remove(f.name); err != nil {
-		return f.dir.failed(err)
-	}
-	return nil
+	return f.dir.failed(f.dir.fs.Remove(f.name))
 }

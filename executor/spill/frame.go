@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/bitutil"
@@ -161,14 +162,7 @@ func (f *frame) strings(rows, nulls int, valid []byte) (arrow.Array, error) {
 	if err != nil {
 		return nil, err
 	}
-	last := int32(0)
-	for _, o := range offsets {
-		if o < last {
-			return nil, errFrame
-		}
-		last = o
-	}
-	if offsets[0] != 0 || int(last) != size {
+	if offsets[0] != 0 || !slices.IsSorted(offsets) || int(offsets[rows]) != size {
 		return nil, errFrame
 	}
 	return column.Binary(rows, offsets, data, valid, nulls), nil

@@ -19,7 +19,7 @@ const headerSize = 12
 type Writer struct {
 	dir  *Dir
 	run  Run
-	file io.WriteCloser // nil: nothing written yet
+	file *fileWriter // nil: nothing written yet
 	// incompressible is set from the first frame of WriteBytes that was not worth compressing.
 	incompressible bool
 }
@@ -27,16 +27,11 @@ type Writer struct {
 // frameBuffers are the memory to make or read a frame in, which the files of a Dir lend each other: a query has dozens.
 type frameBuffers struct{ body, out []byte }
 
-func (d *Dir) frameBuffers() *frameBuffers {
-	if buf, ok := d.buffers.Get().(*frameBuffers); ok {
-		return buf
-	}
-	return new(frameBuffers)
-}
+func (d *Dir) frameBuffers() *frameBuffers { return d.buffers.Get().(*frameBuffers) }
 
 // NewWriter makes a writer of batches of the given types. The file is made with the first batch.
 func (d *Dir) NewWriter(types []*tipb.FieldType) *Writer {
-	w := &Writer{dir: d, run: Run{dir: d}}
+	w := &Writer{dir: d, run: Run{File: File{dir: d}}}
 	for _, ft := range types {
 		w.run.kinds = append(w.run.kinds, column.KindOf(ft))
 	}
@@ -90,26 +85,19 @@ func seal(frame []byte) []byte {
 }
 
 // Append is the rest of Write. The frame cannot be used again.
-func (w *Writer) Append(f Frame) error {
+func (w *Writer) Append(f Frame) (err error) {
 	if f.rows == 0 {
 		return nil
 	}
 	defer w.dir.buffers.Put(f.buf)
 	if w.file == nil {
-		name := w.dir.nextName()
-		file, err := w.dir.fs.Create(name)
-		if err != nil {
-			return w.dir.failed(err)
+		if w.file, err = w.run.create(); err != nil {
+			return err
 		}
-		w.file, w.run.name = file, name
 	}
 	frame, body := f.buf.out, f.size
-	if err := w.dir.grow(int64(len(frame))); err != nil {
-		return err
-	}
-	w.run.bytes += int64(len(frame))
 	if _, err := w.file.Write(frame); err != nil {
-		return w.dir.failed(err)
+		return err
 	}
 	w.run.rows, w.run.bodies = w.run.rows+int64(f.rows), w.run.bodies+int64(body)
 	w.run.maxFrame, w.run.maxBody = max(w.run.maxFrame, len(frame)-headerSize), max(w.run.maxBody, body)
@@ -124,7 +112,7 @@ func (w *Writer) Finish() (*Run, error) {
 	file := w.file
 	w.file = nil
 	if err := file.Close(); err != nil {
-		return nil, errors.Join(w.dir.failed(err), w.run.Remove())
+		return nil, errors.Join(err, w.run.Remove())
 	}
 	return &w.run, nil
 }
@@ -134,17 +122,16 @@ func (w *Writer) Abort() error {
 	if w.file == nil {
 		return nil
 	}
-	err := w.file.Close()
+	err := w.file.out.Close()
 	w.file = nil
 	return errors.Join(err, w.run.Remove())
 }
 
 // Run is a finished file.
 type Run struct {
-	dir               *Dir
-	name              string // "": no file
+	File              // without a name if there is no file
 	kinds             []column.Kind
-	rows, bytes       int64
+	rows              int64
 	bodies            int64 // bytes before compression
 	maxFrame, maxBody int
 }
@@ -163,13 +150,9 @@ func (r *Run) Remove() error {
 	if r.name == "" {
 		return nil
 	}
-	name := r.name
+	err := r.File.Remove()
 	r.name = ""
-	r.dir.used.Add(-r.bytes)
-	if err := r.dir.fs.Remove(name); err != nil {
-		return r.dir.failed(err)
-	}
-	return nil
+	return err
 }
 
 // Open reads the run from its beginning.
@@ -278,8 +261,5 @@ func (r *Reader) Close() error {
 	}
 	file := r.file
 	r.file = nil
-	if err := file.Close(); err != nil {
-		return r.run.dir.failed(err)
-	}
-	return nil
+	return r.run.dir.failed(file.Close())
 }
