@@ -3,7 +3,6 @@ package pairsort
 import (
 	"encoding/binary"
 	"errors"
-	"io"
 	"slices"
 
 	"github.com/scree-db/scree/executor/spill"
@@ -53,23 +52,3 @@ func cutPair(data []byte) (key, value []byte, unique bool, rest []byte) {
 	n, size = binary.Uvarint(data)
 	return key, data[size:][: n>>1 : n>>1], n&1 != 0, data[size:][n>>1:]
 }
-
-// fileCursor reads a spilled run.
-type fileCursor struct {
-	r     *spill.Reader
-	frame []byte // the unread pairs of the current frame
-}
-
-func (c *fileCursor) next() (key, value []byte, unique, ok bool, err error) {
-	if len(c.frame) == 0 {
-		if c.frame, err = c.r.NextBytes(); errors.Is(err, io.EOF) {
-			return nil, nil, false, false, nil
-		} else if err != nil {
-			return nil, nil, false, false, err
-		}
-	}
-	key, value, unique, c.frame = cutPair(c.frame)
-	return key, value, unique, true, nil
-}
-
-func (c *fileCursor) close() error { return c.r.Close() }

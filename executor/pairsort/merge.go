@@ -3,12 +3,15 @@ package pairsort
 import (
 	"bytes"
 	"errors"
+	"io"
+
+	"github.com/scree-db/scree/executor/spill"
 )
 
 // Iterator merges sorted runs and returns their pairs in key order.
 type Iterator struct {
 	heap    []*source // min-heap of the runs that are not exhausted, by current key
-	all     []*source
+	files   []*spill.Reader
 	last    *source // holds the pair returned last; the next call advances it
 	key     []byte  // the key returned last
 	uniq    bool    // whether that pair is unique
@@ -22,45 +25,26 @@ func (e *DuplicateError) Error() string { return "duplicate key" }
 
 // source is a run and its current pair.
 type source struct {
-	cursor
+	file *spill.Reader // nil if the run is in memory
+	// data has the pairs of a run in memory, or the unread pairs of the current frame of a file.
+	data []byte
+	refs []ref // the unread pairs of a run in memory
+
 	key, value []byte
 	unique     bool
 }
 
-type cursor interface {
-	// next returns the next pair. The slices are valid until the following call.
-	next() (key, value []byte, unique, ok bool, err error)
-	close() error
-}
-
-type memoryCursor struct {
-	r  *run
-	at int
-}
-
-func (c *memoryCursor) next() (key, value []byte, unique, ok bool, err error) {
-	if c.at == len(c.r.refs) {
-		return nil, nil, false, false, nil
-	}
-	key, value, unique, _ = cutPair(c.r.data[c.r.refs[c.at].at:])
-	c.at++
-	return key, value, unique, true, nil
-}
-
-func (c *memoryCursor) close() error { return nil }
-
 func newIterator(runs []*run) (*Iterator, error) {
 	it := &Iterator{}
 	for _, r := range runs {
-		src := &source{cursor: &memoryCursor{r: r}}
+		src := &source{data: r.data, refs: r.refs}
 		if r.file != nil {
-			reader, err := r.file.Open()
-			if err != nil {
+			var err error
+			if src.file, err = r.file.Open(); err != nil {
 				return nil, errors.Join(err, it.Close())
 			}
-			src.cursor = &fileCursor{r: reader}
+			it.files = append(it.files, src.file)
 		}
-		it.all = append(it.all, src)
 		ok, err := src.load()
 		if err != nil {
 			return nil, errors.Join(err, it.Close())
@@ -75,9 +59,25 @@ func newIterator(runs []*run) (*Iterator, error) {
 	return it, nil
 }
 
+// load moves to the next pair. Its slices are valid until the following call.
 func (s *source) load() (ok bool, err error) {
-	s.key, s.value, s.unique, ok, err = s.next()
-	return ok, err
+	if len(s.refs) > 0 {
+		s.key, s.value, s.unique, _ = cutPair(s.data[s.refs[0].at:])
+		s.refs = s.refs[1:]
+		return true, nil
+	}
+	if s.file == nil {
+		return false, nil
+	}
+	if len(s.data) == 0 {
+		if s.data, err = s.file.NextBytes(); errors.Is(err, io.EOF) {
+			return false, nil
+		} else if err != nil {
+			return false, err
+		}
+	}
+	s.key, s.value, s.unique, s.data = cutPair(s.data)
+	return true, nil
 }
 
 // siftDown restores the heap order below index i.
@@ -143,9 +143,9 @@ func (it *Iterator) advance() error {
 
 // Close closes the readers of the spilled runs.
 func (it *Iterator) Close() (err error) {
-	for _, s := range it.all {
-		err = errors.Join(err, s.close())
+	for _, file := range it.files {
+		err = errors.Join(err, file.Close())
 	}
-	it.all, it.heap, it.last = nil, nil, nil
+	it.files, it.heap, it.last = nil, nil, nil
 	return err
 }
