@@ -1,6 +1,7 @@
 package zonemap
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -60,8 +61,8 @@ func CannotFail(conditions []*tipb.Expr) bool {
 
 // runsFirst reports whether expr.Filter runs a comparison before all that could fail.
 func runsFirst(e *tipb.Expr) bool {
-	cmp, ok := comparisons[e.Sig]
-	return ok && cmp.letter != 's'
+	how, ok := comparisons[e.Sig]
+	return ok && how.letter != 's'
 }
 
 // comparison describes a signature: how, and values of which type (i, r, d, s, t, u as in package expr).
@@ -113,17 +114,17 @@ func (c *zoneCompiler) test(e *tipb.Expr, depth int) *tipb.Expr {
 	case e.Sig == tipb.ScalarFuncSig_LogicalAnd || e.Sig == tipb.ScalarFuncSig_LogicalOr:
 		return c.both(e, depth)
 	case nullTests[e.Sig]:
-		if col, ok := c.column(e.Children, 1); ok {
+		if col, ok := c.column(e.Children...); ok {
 			return c.bound(zoneInput{col: col, side: zoneNulls}, nullsType)
 		}
 	case memberships[e.Sig] != 0:
 		return c.membership(e)
 	}
-	if cmp, ok := comparisons[e.Sig]; ok && len(e.Children) == 2 {
+	if how, ok := comparisons[e.Sig]; ok && len(e.Children) == 2 {
 		if e.Children[1].GetTp() == tipb.ExprType_ColumnRef {
-			return c.comparison(e, flipped[cmp.op], cmp.letter, e.Children[1], e.Children[0])
+			return c.comparison(e, flipped[how.op], how.letter, e.Children[1], e.Children[0])
 		}
-		return c.comparison(e, cmp.op, cmp.letter, e.Children[0], e.Children[1])
+		return c.comparison(e, how.op, how.letter, e.Children[0], e.Children[1])
 	}
 	return nil
 }
@@ -151,13 +152,13 @@ var flipped = map[tipb.ScalarFuncSig]tipb.ScalarFuncSig{
 
 // comparison tests column op constant, by the signature of that type. e is the condition.
 func (c *zoneCompiler) comparison(e *tipb.Expr, op tipb.ScalarFuncSig, letter byte, col, constant *tipb.Expr) *tipb.Expr {
-	at, ok := c.column([]*tipb.Expr{col}, 1)
+	at, ok := c.column(col)
 	if !ok || !isLiteral(constant) || !c.ordered(at, letter) {
 		return nil
 	}
 	padded := false
 	if letter == 's' {
-		coll, err := c.collator(e, at, constant)
+		coll, err := value.CollatorByID(cmp.Or(e.FieldType.Collate, c.fields[at].Collate, constant.FieldType.GetCollate()))
 		if err != nil || !value.HasPrefixKeys(coll) {
 			return nil
 		}
@@ -201,9 +202,9 @@ func (c *zoneCompiler) membership(e *tipb.Expr) (any *tipb.Expr) {
 	return any
 }
 
-// column is the number of the scan's column that the only argument of n is.
-func (c *zoneCompiler) column(args []*tipb.Expr, n int) (at int, ok bool) {
-	if len(args) != n || args[0].GetTp() != tipb.ExprType_ColumnRef {
+// column is the number of the scan's column that the only argument is.
+func (c *zoneCompiler) column(args ...*tipb.Expr) (at int, ok bool) {
+	if len(args) != 1 || args[0].GetTp() != tipb.ExprType_ColumnRef {
 		return 0, false
 	}
 	i, _, err := memcmp.DecodeInt64(args[0].Val)
@@ -235,17 +236,6 @@ func (c *zoneCompiler) collated(coll value.Collator, op tipb.ScalarFuncSig, col 
 		return nil
 	}
 	return c.bound(zoneInput{col: col, test: c.z.collated.test(coll, op, constant.Val)}, nullsType)
-}
-
-// collator returns the collator of a comparison.
-func (c *zoneCompiler) collator(e *tipb.Expr, col int, constant *tipb.Expr) (value.Collator, error) {
-	id := e.FieldType.Collate
-	for _, ft := range []*tipb.FieldType{c.fields[col], constant.FieldType} {
-		if id == 0 {
-			id = ft.GetCollate()
-		}
-	}
-	return value.CollatorByID(id)
 }
 
 var paddedCollator, _ = value.CollatorByID(-utf8mb4Bin)

@@ -126,14 +126,13 @@ func Keep[B Block](z *Filter, blocks []B) ([]B, error) {
 		return blocks, nil
 	}
 	kept := make([]bool, len(blocks))
-	tested := bounds(z, blocks, kept)
-	passed, err := z.filter.Apply(tested.batch)
-	if err != nil {
+	batch, tested := bounds(z, blocks, kept)
+	var err error
+	if batch.Sel, err = z.filter.Apply(batch); err != nil {
 		return nil, err
 	}
-	tested.batch.Sel = passed
-	for i := range tested.batch.Len() {
-		kept[tested.blocks[tested.batch.Row(i)]] = true
+	for i := range batch.Len() {
+		kept[tested[batch.Row(i)]] = true
 	}
 	var out []B
 	for i, b := range blocks {
@@ -144,14 +143,8 @@ func Keep[B Block](z *Filter, blocks []B) ([]B, error) {
 	return out, nil
 }
 
-// zoneBatch is a batch of bounds, and the blocks that its rows are of.
-type zoneBatch struct {
-	batch  executor.Batch
-	blocks []int
-}
-
-// bounds puts together the bounds of blocks, and notes in unknown those that have none.
-func bounds[B Block](z *Filter, blocks []B, unknown []bool) (out zoneBatch) {
+// bounds puts together the bounds of blocks, and notes in unknown those that have none. tested has the block of each row.
+func bounds[B Block](z *Filter, blocks []B, unknown []bool) (batch executor.Batch, tested []int) {
 	builders := make([]*column.Builder, len(z.inputs))
 	for i, ft := range z.types {
 		builders[i] = column.NewBuilder(ft, len(blocks))
@@ -162,21 +155,21 @@ func bounds[B Block](z *Filter, blocks []B, unknown []bool) (out zoneBatch) {
 			zones[k] = zones[k-1]
 		}
 	}
-	out.blocks = make([]int, 0, len(blocks))
+	tested = make([]int, 0, len(blocks))
 	for i, b := range blocks {
 		if unknown[i] = !z.readZones(b, zones); unknown[i] {
 			continue
 		}
-		out.blocks = append(out.blocks, i)
+		tested = append(tested, i)
 		for k := range z.inputs {
 			z.inputs[k].append(zones[k], builders[k])
 		}
 	}
-	out.batch = executor.Batch{Rows: len(out.blocks), Cols: make([]arrow.Array, len(builders))}
+	batch = executor.Batch{Rows: len(tested), Cols: make([]arrow.Array, len(builders))}
 	for i, b := range builders {
-		out.batch.Cols[i] = b.Array()
+		batch.Cols[i] = b.Array()
 	}
-	return out
+	return batch, tested
 }
 
 // readZones reads the zone of each input, and reports whether all of their bounds are known.
