@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/analyze"
 	"github.com/scree-db/scree/storage/columnar/replicas"
 )
@@ -123,22 +123,8 @@ func (r *dagRun) sampleAll(ctx context.Context, s *analyze.Sampler) (err error) 
 	if err := s.Use(r.op.Fields()); err != nil {
 		return err
 	}
-	if r.slot, err = r.e.queue(r.req.GetContext()); err != nil {
+	if r.slot, err = r.e.acquire(ctx, r.req.GetContext()); err != nil {
 		return err
 	}
-	if err := r.slot.Acquire(ctx); err != nil {
-		return err
-	}
-	for {
-		b, err := r.op.Next(ctx)
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err == nil {
-			err = s.Add(b)
-		}
-		if err != nil {
-			return err
-		}
-	}
+	return executor.EachBatch(ctx, r.op, s.Add)
 }

@@ -41,11 +41,8 @@ func (e *Endpoint) checksum(ctx context.Context, req *coprocessor.Request) (*cop
 }
 
 func (e *Endpoint) sum(ctx context.Context, pb *kvrpcpb.Context, reader *rangeReader, rule *tipb.ChecksumRewriteRule) (*tipb.ChecksumResponse, error) {
-	turn, err := e.queue(pb)
+	turn, err := e.acquire(ctx, pb)
 	if err != nil {
-		return nil, err
-	}
-	if err := turn.Acquire(ctx); err != nil {
 		return nil, err
 	}
 	defer turn.Release()

@@ -29,20 +29,12 @@ type dagPlan struct {
 // share adds the state that is worth computing only for a plan that serves many requests.
 func (p *dagPlan) share() {
 	p.pool, p.scanKeys = executor.NewDAGPool(p.root), map[*tipb.Executor][]columnar.ColumnKey{}
-	p.addScanKeys(p.root)
-}
-
-func (p *dagPlan) addScanKeys(e *tipb.Executor) {
-	if e == nil {
-		return
-	}
-	if e.TblScan != nil || e.IdxScan != nil {
-		if keys, ok := replicas.ColumnKeys(e); ok {
-			p.scanKeys[e] = keys
+	for _, e := range executor.PostOrder(p.root) {
+		if e.TblScan != nil || e.IdxScan != nil {
+			if keys, ok := replicas.ColumnKeys(e); ok {
+				p.scanKeys[e] = keys
+			}
 		}
-	}
-	for _, child := range executor.Children(e) {
-		p.addScanKeys(child)
 	}
 }
 

@@ -139,13 +139,10 @@ func (s *columnScan) runFilters(
 	x := *s.x
 	x.Warnings = &expr.Warnings{}
 	scan := newPositionScan(s.fields, p.keys, blocks, &x)
-	if scan.slot, err = s.run.e.queue(s.run.req.GetContext()); err != nil {
+	if scan.slot, err = s.run.e.acquire(ctx, s.run.req.GetContext()); err != nil {
 		return nil, err
 	}
 	defer scan.slot.Release()
-	if err := scan.slot.Acquire(ctx); err != nil {
-		return nil, err
-	}
 	leaf := func(*tipb.Executor) (executor.Operator, error) { return scan, nil }
 	op, err := executor.Build(p.filters, leaf, &executor.Env{Expr: &x, Memory: s.run.env.Memory})
 	if err != nil {

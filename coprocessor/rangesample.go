@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math/big"
 
+	"github.com/cockroachdb/crlib/crbytes"
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 
 	"github.com/scree-db/scree/codec/memcmp"
@@ -124,11 +125,7 @@ func (c *rangeSampler) bisect(start, end []byte, lower, upper uint64, depth int)
 // midKey returns the key halfway between start and end, treating keys as numbers. It returns nil if no key of limited length lies
 // strictly between them.
 func midKey(start, end []byte) []byte {
-	common := 0
-	for common < len(start) && common < len(end) && start[common] == end[common] {
-		common++
-	}
-	n := common + 9 // one byte more than the 8-byte integers in most keys
+	n := crbytes.CommonPrefix(start, end) + 9 // one byte more than the 8-byte integers in most keys
 	number := func(key []byte) *big.Int {
 		padded := make([]byte, n)
 		copy(padded, key)

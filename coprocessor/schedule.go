@@ -1,6 +1,7 @@
 package coprocessor
 
 import (
+	"context"
 	"math"
 
 	"github.com/pingcap/kvproto/pkg/errorpb"
@@ -38,6 +39,15 @@ func (e *Endpoint) queue(pb *kvrpcpb.Context) (*scheduler.Slot, error) {
 		}}
 	}
 	return e.opts.Scheduler.NewSlot(priorityOf(pb)), nil
+}
+
+// acquire is queue, and then waits for the slot.
+func (e *Endpoint) acquire(ctx context.Context, pb *kvrpcpb.Context) (*scheduler.Slot, error) {
+	slot, err := e.queue(pb)
+	if err != nil {
+		return nil, err
+	}
+	return slot, slot.Acquire(ctx)
 }
 
 // workersOf returns a request's share of the idle cores.

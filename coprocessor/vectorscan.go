@@ -90,9 +90,7 @@ func (s *vectorScan) openSearch() {
 	if s.search == nil {
 		return
 	}
-	for _, b := range s.search.Blocks {
-		s.indexed += b.Rows()
-	}
+	s.indexed = rowsOf(s.search.Blocks)
 	s.counts.skipped += int64(s.indexed)
 }
 

@@ -143,10 +143,8 @@ func (e *Endpoint) newPluginScan(
 		return nil, err
 	}
 	s.state.Resize(1)
-	if s.slot, err = e.queue(req.Context); err != nil {
-		return nil, err
-	}
-	return s, s.slot.Acquire(ctx)
+	s.slot, err = e.acquire(ctx, req.Context)
+	return s, err
 }
 
 func (s *pluginScan) addRange(ctx context.Context, reader *raw.Reader, r *kvrpcpb.KeyRange) error {
