@@ -173,28 +173,26 @@ func (r *rangeReader) openRange() (key, val []byte, opened bool, err error) {
 		val, err = r.point(kr.Start)
 		return kr.Start, val, true, err
 	}
+	return nil, nil, true, r.openScan(kr)
+}
+
+// openScan turns the scanner and the merger to a range. Many requests have thousands of them, each of a few keys.
+func (r *rangeReader) openScan(kr *coprocessor.KeyRange) (err error) {
 	if len(r.writes) > 0 {
 		r.merger.reset(writesWithin(r.writes, kr), r.opts.Desc)
 	}
-	err = r.openScan(kr)
-	r.open = err == nil
-	return nil, nil, true, err
-}
-
-// openScan turns the scanner to a range. Many requests have thousands of them, each of a few keys.
-func (r *rangeReader) openScan(kr *coprocessor.KeyRange) (err error) {
 	last, opts := r.ranges[len(r.ranges)-1], r.opts
 	opts.KeyOnly = r.keyOnly
-	if r.scan != nil && len(kr.Start) > 0 && len(kr.End) > 0 {
-		return r.scan.NextRange(kr.Start, kr.End)
-	}
 	spanEnd := last.End
 	if r.opts.Desc {
 		spanEnd = last.Start
 	}
-	if err = r.closeScan(); err == nil {
+	if r.scan != nil && len(kr.Start) > 0 && len(kr.End) > 0 {
+		err = r.scan.NextRange(kr.Start, kr.End)
+	} else if err = r.closeScan(); err == nil {
 		r.scan, err = mvcc.NewSpanScanner(r.snap, kr.Start, kr.End, spanEnd, opts)
 	}
+	r.open = err == nil
 	return err
 }
 
@@ -210,12 +208,7 @@ func (r *rangeReader) narrowTo(rest *coprocessor.KeyRange) error {
 		r.endRange()
 		return nil
 	}
-	if len(r.writes) > 0 {
-		r.merger.reset(writesWithin(r.writes, rest), r.opts.Desc)
-	}
-	err := r.openScan(rest)
-	r.open = err == nil
-	return err
+	return r.openScan(rest)
 }
 
 // pageIsFull tells whether to stop before the next pair. At the end of all ranges there is nothing to stop.
@@ -253,10 +246,7 @@ func (r *rangeReader) point(key []byte) (val []byte, err error) {
 	if i, written := searchWrites(r.writes, key); written {
 		val = r.writes[i].Value
 	} else {
-		if r.get == nil {
-			r.get = mvcc.NewPointReader(r.snap, r.opts)
-		}
-		val, _, err = r.get.Get(key)
+		val, err = r.storedValue(key)
 	}
 	r.stats.TotalKeys++
 	r.stats.MetNewer = true // a point reader does not tell: such an answer is cheap, and not worth caching
@@ -265,6 +255,15 @@ func (r *rangeReader) point(key []byte) (val []byte, err error) {
 		r.stats.ProcessedKeys++
 		r.note(key, val)
 	}
+	return val, err
+}
+
+// storedValue returns the value of a key in the snapshot, or nil.
+func (r *rangeReader) storedValue(key []byte) ([]byte, error) {
+	if r.get == nil {
+		r.get = mvcc.NewPointReader(r.snap, r.opts)
+	}
+	val, _, err := r.get.Get(key)
 	return val, err
 }
 

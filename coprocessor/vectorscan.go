@@ -17,7 +17,6 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/columnar/vectorindex"
-	"github.com/scree-db/scree/storage/mvcc"
 )
 
 // vectorScan is a columnScan that omits rows which are unlikely to be among the nearest. The operators above it are those of an
@@ -167,7 +166,7 @@ func (s *vectorScan) Load(col int, sel []int32) error {
 		return s.columnScan.Load(col, sel)
 	}
 	if s.gatherers[col] == nil {
-		s.gatherers[col] = &columnar.Gatherer{Get: s.get, Values: column.NewBuilder(s.fields[col], 0)}
+		s.gatherers[col] = &columnar.Gatherer{Get: s.reader.storedValue, Values: column.NewBuilder(s.fields[col], 0)}
 		if col == s.col {
 			s.gatherers[col].Values.Data = *vectorBuffers.Get().(*[]byte)
 		}
@@ -195,14 +194,6 @@ func (s *vectorScan) Load(col int, sel []int32) error {
 	g.Pad(len(s.candidates))
 	values, err := s.times[col].convert(g.Values.Array(), sel)
 	return s.set(col, values, err)
-}
-
-func (s *vectorScan) get(key []byte) ([]byte, error) {
-	if s.reader.get == nil { // the reader closes it
-		s.reader.get = mvcc.NewPointReader(s.reader.snap, s.reader.opts)
-	}
-	value, _, err := s.reader.get.Get(key)
-	return value, err
 }
 
 // LoadEncoded implements executor.Scan.
