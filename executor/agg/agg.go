@@ -46,7 +46,7 @@ func New(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (Accumulator, 
 	if !f.HasDistinct || isIdempotent(f.Tp) {
 		return newPlain(f, args, ctx)
 	}
-	if merges(f) || f.GetAggFuncMode() == tipb.AggFunctionMode_Partial1Mode {
+	if Merges(f) || f.GetAggFuncMode() == tipb.AggFunctionMode_Partial1Mode {
 		return nil, unsupported(f, "DISTINCT in parts")
 	}
 	return newDistinct(f, args, ctx)
@@ -101,14 +101,14 @@ func unsupported(f *tipb.Expr, what string) error {
 	return &expr.UnsupportedError{What: "aggregate " + f.Tp.String() + what}
 }
 
-// merges reports whether the arguments of f are partial state.
-func merges(f *tipb.Expr) bool {
+// Merges reports whether the arguments of f are columns of partial state, for Merge, rather than rows, for Update.
+func Merges(f *tipb.Expr) bool {
 	mode := f.GetAggFuncMode()
 	return mode == tipb.AggFunctionMode_FinalMode || mode == tipb.AggFunctionMode_Partial2Mode
 }
 
-// Merges reports whether the arguments of f are columns of partial state, for Merge, rather than rows, for Update.
-func Merges(f *tipb.Expr) bool { return merges(f) }
+// oneColumn returns a column as the whole partial state of a function.
+func oneColumn(a arrow.Array, err error) ([]arrow.Array, error) { return []arrow.Array{a}, err }
 
 // PartialTypes are the columns of f's partial state: Avg gives count (BIGINT) and sum, the variances and ApproxCountDistinct
 // one binary string, all others one column of f's type. The sum of an average has the type of its argument widened by 22 digits.
@@ -126,7 +126,7 @@ func PartialTypes(f *tipb.Expr) ([]*tipb.FieldType, error) {
 			return nil, unsupported(f, "without an argument type")
 		}
 		sum := arg
-		if !merges(f) {
+		if !Merges(f) {
 			sum = sumType(arg)
 		}
 		return []*tipb.FieldType{bigint(), sum}, nil

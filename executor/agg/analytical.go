@@ -57,13 +57,13 @@ func AnalyticalStateType() *tipb.FieldType {
 
 func newAnalytical(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
 	want := 2
-	if merges(f) || IsPercentile(f.Tp) {
+	if Merges(f) || IsPercentile(f.Tp) {
 		want = 1
 	}
 	switch {
 	case len(args) != want:
 		return nil, unsupported(f, "with this number of arguments")
-	case merges(f) && column.KindOf(args[0]) != column.Bytes:
+	case Merges(f) && column.KindOf(args[0]) != column.Bytes:
 		return nil, unsupported(f, "with a state that is not a string")
 	case IsBivariate(f.Tp):
 		return newBivariate(f, args)
@@ -82,11 +82,11 @@ func isPartial(f *tipb.Expr) bool {
 // errDamagedState rejects partial state that Partial cannot have produced.
 var errDamagedState = errors.New("agg: damaged partial state")
 
-// eachState calls merge for each state of a column of AnalyticalStateType that is not NULL.
-func eachState(groups []uint32, states arrow.Array, merge func(group uint32, state []byte) error) error {
+// eachState calls merge for each state of a column of strings that is not NULL. what names the states in errors.
+func eachState(groups []uint32, states arrow.Array, what string, merge func(group uint32, state []byte) error) error {
 	col, ok := states.(*array.Binary)
 	if !ok {
-		return fmt.Errorf("agg: partial state in a column of %s", states.DataType())
+		return fmt.Errorf("agg: %s in a column of %s", what, states.DataType())
 	}
 	for i, g := range groups {
 		if col.IsNull(i) {
@@ -99,9 +99,9 @@ func eachState(groups []uint32, states arrow.Array, merge func(group uint32, sta
 	return nil
 }
 
-// stateColumn builds the states of groups [from, to). encode appends nothing for a group without rows.
-func stateColumn(from, to int, encode func(dst []byte, group int) []byte) ([]arrow.Array, error) {
-	b := column.NewBuilder(AnalyticalStateType(), to-from)
+// stateColumn builds the states of groups [from, to). If encode appends nothing, as for a group without rows, the state is NULL.
+func stateColumn(ft *tipb.FieldType, from, to int, encode func(dst []byte, group int) []byte) ([]arrow.Array, error) {
+	b := column.NewBuilder(ft, to-from)
 	var state []byte
 	for g := from; g < to; g++ {
 		if state = encode(state[:0], g); len(state) == 0 {

@@ -19,7 +19,7 @@ func analytical(t *testing.T, tp tipb.ExprType, mode tipb.AggFunctionMode, fract
 	val, err := Percentile{Fraction: fraction, Input: ft}.Marshal()
 	require.NoError(t, err)
 	f, arg := &tipb.Expr{Tp: tp, FieldType: ft, AggFuncMode: &mode, Val: val}, ft
-	if merges(f) {
+	if Merges(f) {
 		arg = AnalyticalStateType()
 	}
 	a, err := New(f, []*tipb.FieldType{arg}, nil)

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -30,12 +29,10 @@ func sketchType() *tipb.FieldType {
 
 func newApproxDistinct(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
 	a := &approxDistinct{out: f.FieldType}
-	mode := f.GetAggFuncMode()
-	partial := mode == tipb.AggFunctionMode_Partial1Mode || mode == tipb.AggFunctionMode_Partial2Mode // the sketch is the result
-	if !partial && column.KindOf(f.FieldType) != column.Int64 {
+	if !isPartial(f) && column.KindOf(f.FieldType) != column.Int64 { // otherwise the sketch is the result
 		return nil, unsupported(f, "with a result that is not BIGINT")
 	}
-	if merges(f) {
+	if Merges(f) {
 		return a, nil
 	}
 	var err error
@@ -62,15 +59,7 @@ func anyNull(args []arrow.Array, i int) bool {
 }
 
 func (a *approxDistinct) Merge(groups []uint32, state []arrow.Array) error {
-	col, ok := state[0].(*array.Binary)
-	if !ok {
-		return fmt.Errorf("agg: sketches in a column of %s", state[0].DataType())
-	}
-	for i, g := range groups {
-		if col.IsNull(i) {
-			continue
-		}
-		b := col.Value(i)
+	return eachState(groups, state[0], "sketches", func(g uint32, b []byte) error {
 		if len(b)%8 != 1 || len(b) > 1+8*SketchMax || b[0] >= 64 {
 			return fmt.Errorf("agg: a sketch of %d bytes", len(b))
 		}
@@ -79,22 +68,18 @@ func (a *approxDistinct) Merge(groups []uint32, state []arrow.Array) error {
 		for b = b[1:]; len(b) > 0; b = b[8:] {
 			a.bytes += s.Add(binary.LittleEndian.Uint64(b))
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 func (a *approxDistinct) Partial(from, to int) ([]arrow.Array, error) {
-	b := column.NewBuilder(sketchType(), to-from)
-	var cell []byte
-	for i := range a.groups[from:to] {
-		s := &a.groups[from+i]
-		cell = append(cell[:0], s.level)
-		for _, h := range s.Hashes() {
-			cell = binary.LittleEndian.AppendUint64(cell, h)
+	return stateColumn(sketchType(), from, to, func(dst []byte, g int) []byte {
+		dst = append(dst, a.groups[g].level)
+		for _, h := range a.groups[g].Hashes() {
+			dst = binary.LittleEndian.AppendUint64(dst, h)
 		}
-		b.AppendBytes(cell)
-	}
-	return []arrow.Array{b.Detach()}, nil
+		return dst
+	})
 }
 
 func (a *approxDistinct) Final(from, to int) (arrow.Array, error) {

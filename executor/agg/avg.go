@@ -26,7 +26,7 @@ type avg struct {
 func newAvg(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
 	a := &avg{out: f.FieldType}
 	in := args[0]
-	if merges(f) {
+	if Merges(f) {
 		if len(args) < 2 {
 			return nil, unsupported(f, "of a state without a sum")
 		}

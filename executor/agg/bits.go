@@ -57,10 +57,7 @@ func (b *bitwise) Update(groups []uint32, args []arrow.Array) error {
 
 func (b *bitwise) Merge(groups []uint32, state []arrow.Array) error { return b.Update(groups, state) }
 
-func (b *bitwise) Partial(from, to int) ([]arrow.Array, error) {
-	a, err := b.Final(from, to)
-	return []arrow.Array{a}, err
-}
+func (b *bitwise) Partial(from, to int) ([]arrow.Array, error) { return oneColumn(b.Final(from, to)) }
 
 func (b *bitwise) Final(from, to int) (arrow.Array, error) {
 	vals := b.state[from:to]

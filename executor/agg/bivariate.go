@@ -35,7 +35,7 @@ func newBivariate(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
 	if !isPartial(f) && column.KindOf(f.FieldType) != column.Float64 {
 		return nil, unsupported(f, "with a result that is not DOUBLE")
 	}
-	if !merges(f) && (column.KindOf(args[0]) != column.Float64 || column.KindOf(args[1]) != column.Float64) {
+	if !Merges(f) && (column.KindOf(args[0]) != column.Float64 || column.KindOf(args[1]) != column.Float64) {
 		return nil, unsupported(f, "with an argument that is not DOUBLE")
 	}
 	return &bivariate{tp: f.Tp, out: f.FieldType}, nil
@@ -83,27 +83,23 @@ func (m *coMoments) merge(o coMoments) {
 }
 
 func (v *bivariate) Merge(groups []uint32, state []arrow.Array) error {
-	return eachState(groups, state[0], func(g uint32, b []byte) error {
+	return eachState(groups, state[0], "partial state", func(g uint32, b []byte) error {
 		if len(b) != coMomentsSize {
 			return errDamagedState
 		}
-		field := func(i int) float64 { return math.Float64frombits(binary.LittleEndian.Uint64(b[8*i:])) }
-		v.state[g].merge(coMoments{binary.LittleEndian.Uint64(b), field(1), field(2), field(3), field(4), field(5)})
+		n := binary.LittleEndian.Uint64(b)
+		v.state[g].merge(coMoments{n, moment(b, 0), moment(b, 1), moment(b, 2), moment(b, 3), moment(b, 4)})
 		return nil
 	})
 }
 
 func (v *bivariate) Partial(from, to int) ([]arrow.Array, error) {
-	return stateColumn(from, to, func(dst []byte, g int) []byte {
+	return stateColumn(AnalyticalStateType(), from, to, func(dst []byte, g int) []byte {
 		m := &v.state[g]
 		if m.n == 0 {
 			return dst
 		}
-		dst = binary.LittleEndian.AppendUint64(dst, m.n)
-		for _, f := range [...]float64{m.meanX, m.meanY, m.sxx, m.syy, m.sxy} {
-			dst = binary.LittleEndian.AppendUint64(dst, math.Float64bits(f))
-		}
-		return dst
+		return appendMoments(dst, m.n, m.meanX, m.meanY, m.sxx, m.syy, m.sxy)
 	})
 }
 

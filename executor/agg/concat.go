@@ -59,7 +59,7 @@ func newConcat(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (*concat
 	if len(args) != n+len(f.OrderBy) || n == 0 {
 		return nil, unsupported(f, "without the values of its ORDER BY")
 	}
-	if len(f.OrderBy) > 0 && merges(f) {
+	if len(f.OrderBy) > 0 && Merges(f) {
 		return nil, unsupported(f, "with ORDER BY in parts")
 	}
 	c := &concat{in: args[:n], from: n, out: f.FieldType, ctx: ctx, sep: []byte{','}}
@@ -88,12 +88,9 @@ func (c *concat) Bytes() int64      { return c.size + int64(72*cap(c.groups)) }
 
 func (c *concat) Update(groups []uint32, args []arrow.Array) error {
 	in := args[:len(c.in)]
-rows:
 	for i, g := range groups {
-		for _, a := range in {
-			if a.IsNull(i) {
-				continue rows
-			}
+		if anyNull(in, i) {
+			continue
 		}
 		if err := c.addRow(&c.groups[g], args, i); err != nil {
 			return err
@@ -178,8 +175,7 @@ func (c *concat) Merge(groups []uint32, state []arrow.Array) error { return c.Up
 
 func (c *concat) Partial(from, to int) ([]arrow.Array, error) {
 	if len(c.order) > 0 {
-		state, err := c.orderedState(from, to)
-		return []arrow.Array{state}, err
+		return oneColumn(c.orderedState(from, to))
 	}
 	texts, err := c.texts(from, to)
 	if err != nil {

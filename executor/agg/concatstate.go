@@ -49,19 +49,10 @@ func NewOrderedConcatMerger(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Cont
 }
 
 func (c *orderedConcatMerger) Merge(groups []uint32, state []arrow.Array) error {
-	rows, ok := state[0].(*array.Binary)
-	if !ok {
+	if _, ok := state[0].(*array.Binary); !ok {
 		return errConcatState
 	}
-	for i, g := range groups {
-		if rows.IsNull(i) {
-			continue
-		}
-		if err := c.appendRows(g, rows.Value(i)); err != nil {
-			return err
-		}
-	}
-	return nil
+	return eachState(groups, state[0], "rows", c.appendRows)
 }
 
 // appendRows adds the rows of a state to a group.

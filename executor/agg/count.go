@@ -79,10 +79,7 @@ func integerAt(a arrow.Array, i int) int64 {
 	return a.(*array.Int64).Value(i)
 }
 
-func (c *count) Partial(from, to int) ([]arrow.Array, error) {
-	a, err := c.Final(from, to)
-	return []arrow.Array{a}, err
-}
+func (c *count) Partial(from, to int) ([]arrow.Array, error) { return oneColumn(c.Final(from, to)) }
 
 func (c *count) Final(from, to int) (arrow.Array, error) {
 	return integers(c.out, c.counts[from:to]), nil

@@ -189,8 +189,7 @@ func (e *extreme[T]) Merge(groups []uint32, state []arrow.Array) error {
 }
 
 func (e *extreme[T]) Partial(from, to int) ([]arrow.Array, error) {
-	a, err := e.Final(from, to)
-	return []arrow.Array{a}, err
+	return oneColumn(e.Final(from, to))
 }
 
 func (e *extreme[T]) Final(from, to int) (arrow.Array, error) {

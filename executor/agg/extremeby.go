@@ -25,7 +25,7 @@ func newExtremeBy(f *tipb.Expr, args []*tipb.FieldType) (_ Accumulator, err erro
 	if f.Tp == TypeMinBy {
 		e.sign = -1
 	}
-	if merges(f) {
+	if Merges(f) {
 		return e, nil
 	}
 	if !isPartial(f) && !sameEncoding(args[0], f.FieldType) {
@@ -62,14 +62,14 @@ func (e *extremeBy) offer(g uint32, cell []byte) {
 }
 
 func (e *extremeBy) Merge(groups []uint32, state []arrow.Array) error {
-	return eachState(groups, state[0], func(g uint32, cell []byte) error {
+	return eachState(groups, state[0], "partial state", func(g uint32, cell []byte) error {
 		e.offer(g, cell)
 		return nil
 	})
 }
 
 func (e *extremeBy) Partial(from, to int) ([]arrow.Array, error) {
-	return stateColumn(from, to, func(dst []byte, g int) []byte { return append(dst, e.best[g]...) })
+	return stateColumn(AnalyticalStateType(), from, to, func(dst []byte, g int) []byte { return append(dst, e.best[g]...) })
 }
 
 func (e *extremeBy) Final(from, to int) (arrow.Array, error) {

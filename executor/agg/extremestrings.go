@@ -229,8 +229,7 @@ func (e *extremeBytes) Merge(groups []uint32, state []arrow.Array) error {
 }
 
 func (e *extremeBytes) Partial(from, to int) ([]arrow.Array, error) {
-	a, err := e.Final(from, to)
-	return []arrow.Array{a}, err
+	return oneColumn(e.Final(from, to))
 }
 
 func (e *extremeBytes) Final(from, to int) (arrow.Array, error) {

@@ -41,10 +41,7 @@ func (f *first) take(groups []uint32, values arrow.Array, skipNull bool) error {
 	return nil
 }
 
-func (f *first) Partial(from, to int) ([]arrow.Array, error) {
-	a, err := f.Final(from, to)
-	return []arrow.Array{a}, err
-}
+func (f *first) Partial(from, to int) ([]arrow.Array, error) { return oneColumn(f.Final(from, to)) }
 
 func (f *first) Final(from, to int) (arrow.Array, error) {
 	rows := make([]int32, 0, to-from)

@@ -23,10 +23,10 @@ type jsonAgg struct {
 func newJSONAgg(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
 	j := &jsonAgg{out: f.FieldType, keyed: f.Tp == tipb.ExprType_JsonObjectAgg}
 	want := 1
-	if j.keyed && !merges(f) {
+	if j.keyed && !Merges(f) {
 		want = 2
 	}
-	if j.filter = len(args) == want+1 && !merges(f); j.filter {
+	if j.filter = len(args) == want+1 && !Merges(f); j.filter {
 		args = args[1:]
 	}
 	if len(args) != want || args[want-1].Tp != column.TypeJSON || f.FieldType.Tp != column.TypeJSON {
@@ -92,10 +92,7 @@ func (j *jsonAgg) Merge(groups []uint32, state []arrow.Array) error {
 	return nil
 }
 
-func (j *jsonAgg) Partial(from, to int) ([]arrow.Array, error) {
-	a, err := j.Final(from, to)
-	return []arrow.Array{a}, err
-}
+func (j *jsonAgg) Partial(from, to int) ([]arrow.Array, error) { return oneColumn(j.Final(from, to)) }
 
 func (j *jsonAgg) Final(from, to int) (arrow.Array, error) {
 	docs := make([][]byte, to-from)

@@ -49,7 +49,7 @@ func parsePercentile(f *tipb.Expr, arg *tipb.FieldType) (p Percentile, err error
 	}
 	p.Fraction, p.Descending = binary.LittleEndian.Uint64(f.Val), f.Val[8] == 1
 	switch {
-	case !merges(f) && !sameEncoding(arg, p.Input):
+	case !Merges(f) && !sameEncoding(arg, p.Input):
 		return p, unsupported(f, "with parameters for another argument type")
 	case isPartial(f):
 	case f.Tp == TypePercentileCont && !canInterpolate(p.Input, f.FieldType),

@@ -197,7 +197,7 @@ func (q *quantiles[T]) compact(g *quantileGroup[T]) {
 }
 
 func (q *quantiles[T]) Merge(groups []uint32, state []arrow.Array) error {
-	return eachState(groups, state[0], func(id uint32, b []byte) (err error) {
+	return eachState(groups, state[0], "partial state", func(id uint32, b []byte) (err error) {
 		if words := q.exactWords(); words != nil {
 			return mergeWords(words, id, b)
 		}
@@ -224,7 +224,7 @@ func (q *quantiles[T]) Merge(groups []uint32, state []arrow.Array) error {
 }
 
 func (q *quantiles[T]) Partial(from, to int) ([]arrow.Array, error) {
-	return stateColumn(from, to, func(dst []byte, id int) []byte {
+	return stateColumn(AnalyticalStateType(), from, to, func(dst []byte, id int) []byte {
 		g := &q.groups[id]
 		if len(g.items) == 0 && g.upper == nil {
 			return dst

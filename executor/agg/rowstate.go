@@ -27,7 +27,7 @@ func StateOfRows(
 		return nil, err
 	}
 	acc.Resize(len(groups))
-	if merges(f) {
+	if Merges(f) {
 		err = acc.Merge(groups, cols)
 	} else {
 		err = acc.Update(groups, cols)
@@ -43,14 +43,14 @@ func StateOfRows(
 func rowsAsState(f *tipb.Expr, types []*tipb.FieldType, cols []arrow.Array, rows int) []arrow.Array {
 	switch f.Tp {
 	case tipb.ExprType_Count:
-		if !merges(f) {
+		if !Merges(f) {
 			return []arrow.Array{countsOfRows(f.FieldType, cols, rows)}
 		}
 		if cols[0].NullN() > 0 {
 			return nil
 		}
 	case tipb.ExprType_Avg:
-		if merges(f) || !isNumber(types[0]) {
+		if Merges(f) || !isNumber(types[0]) {
 			return nil
 		}
 		if sum := widened(cols[0], types[0], sumType(types[0])); sum != nil {

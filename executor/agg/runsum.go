@@ -105,9 +105,9 @@ func (e *extreme[T]) UpdateRun(run Run, args []arrow.Array) error {
 func TakesEncoded(f *tipb.Expr) bool {
 	switch f.Tp {
 	case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg:
-		return !f.HasDistinct && !merges(f)
+		return !f.HasDistinct && !Merges(f)
 	case tipb.ExprType_Min, tipb.ExprType_Max:
-		return !merges(f) && len(f.Children) == 1 && f.Children[0].FieldType != nil && !isNumber(f.Children[0].FieldType)
+		return !Merges(f) && len(f.Children) == 1 && f.Children[0].FieldType != nil && !isNumber(f.Children[0].FieldType)
 	}
 	return false
 }

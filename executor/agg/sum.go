@@ -315,7 +315,4 @@ func (s *sum) Bytes() int64      { return s.bytes() }
 func (s *sum) Update(groups []uint32, args []arrow.Array) error { return s.add(groups, args[0]) }
 func (s *sum) Merge(groups []uint32, state []arrow.Array) error { return s.add(groups, state[0]) }
 func (s *sum) Final(from, to int) (arrow.Array, error)          { return s.column(from, to, s.out) }
-func (s *sum) Partial(from, to int) ([]arrow.Array, error) {
-	a, err := s.Final(from, to)
-	return []arrow.Array{a}, err
-}
+func (s *sum) Partial(from, to int) ([]arrow.Array, error)      { return oneColumn(s.Final(from, to)) }

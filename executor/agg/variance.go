@@ -6,7 +6,6 @@ import (
 	"math"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -43,7 +42,7 @@ func newVariance(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
 	if column.KindOf(f.FieldType) != column.Float64 {
 		return nil, unsupported(f, "with a result that is not DOUBLE")
 	}
-	if !merges(f) && !isNumber(args[0]) {
+	if !Merges(f) && !isNumber(args[0]) {
 		return nil, unsupported(f, "of strings")
 	}
 	switch f.Tp {
@@ -77,23 +76,13 @@ func (v *variance) Update(groups []uint32, args []arrow.Array) error {
 }
 
 func (v *variance) Merge(groups []uint32, state []arrow.Array) error {
-	a, ok := state[0].(*array.Binary)
-	if !ok {
-		return fmt.Errorf("agg: moments in a column of %s", state[0].DataType())
-	}
-	for i, g := range groups {
-		if a.IsNull(i) {
-			continue
-		}
-		b := a.Value(i)
+	return eachState(groups, state[0], "moments", func(g uint32, b []byte) error {
 		if len(b) != momentsSize {
 			return fmt.Errorf("agg: moments of %d bytes", len(b))
 		}
-		v.state[g].merge(moments{n: binary.LittleEndian.Uint64(b),
-			mean: math.Float64frombits(binary.LittleEndian.Uint64(b[8:])),
-			m2:   math.Float64frombits(binary.LittleEndian.Uint64(b[16:]))})
-	}
-	return nil
+		v.state[g].merge(moments{binary.LittleEndian.Uint64(b), moment(b, 0), moment(b, 1)})
+		return nil
+	})
 }
 
 func (m *moments) merge(o moments) {
@@ -108,15 +97,24 @@ func (m *moments) merge(o moments) {
 }
 
 func (v *variance) Partial(from, to int) ([]arrow.Array, error) {
-	b := column.NewBuilder(momentsType(), to-from)
-	var cell []byte
-	for _, m := range v.state[from:to] {
-		cell = binary.LittleEndian.AppendUint64(cell[:0], m.n)
-		cell = binary.LittleEndian.AppendUint64(cell, math.Float64bits(m.mean))
-		cell = binary.LittleEndian.AppendUint64(cell, math.Float64bits(m.m2))
-		b.AppendBytes(cell)
+	return stateColumn(momentsType(), from, to, func(dst []byte, g int) []byte {
+		m := &v.state[g]
+		return appendMoments(dst, m.n, m.mean, m.m2)
+	})
+}
+
+// appendMoments appends the state of n values: n and the moments, 8 bytes each, little-endian.
+func appendMoments(dst []byte, n uint64, moments ...float64) []byte {
+	dst = binary.LittleEndian.AppendUint64(dst, n)
+	for _, m := range moments {
+		dst = binary.LittleEndian.AppendUint64(dst, math.Float64bits(m))
 	}
-	return []arrow.Array{b.Detach()}, nil
+	return dst
+}
+
+// moment returns the i-th moment of a state that appendMoments has made.
+func moment(state []byte, i int) float64 {
+	return math.Float64frombits(binary.LittleEndian.Uint64(state[8+8*i:]))
 }
 
 func (v *variance) Final(from, to int) (arrow.Array, error) {

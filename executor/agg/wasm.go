@@ -17,10 +17,8 @@ func newWasm(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (Accumulat
 	if err != nil {
 		return nil, err
 	}
-	mode := f.GetAggFuncMode()
-	partial := mode == tipb.AggFunctionMode_Partial1Mode || mode == tipb.AggFunctionMode_Partial2Mode
-	if !partial && column.KindOf(f.FieldType) != column.KindOf(function.Returns) {
+	if !isPartial(f) && column.KindOf(f.FieldType) != column.KindOf(function.Returns) {
 		return nil, unsupported(f, "with another type than the function's result")
 	}
-	return wasm.NewAggregate(function, args, merges(f), ctx.Wasm)
+	return wasm.NewAggregate(function, args, Merges(f), ctx.Wasm)
 }
