@@ -18,9 +18,9 @@ import (
 // words of nine digits in which MySQL divides.
 type avg struct {
 	summer
-	counts []int64
-	sum    *tipb.FieldType // of the partial state
-	out    *tipb.FieldType
+	count count
+	sum   *tipb.FieldType // of the partial state
+	out   *tipb.FieldType
 }
 
 func newAvg(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
@@ -43,23 +43,21 @@ func newAvg(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
 }
 
 func (a *avg) Resize(groups int) {
-	a.resize(groups)
-	a.counts = grow(a.counts, groups)
+	a.summer.Resize(groups)
+	a.count.Resize(groups)
 }
 
-func (a *avg) Bytes() int64 { return a.bytes() + int64(8*cap(a.counts)) }
+func (a *avg) Bytes() int64 { return a.summer.Bytes() + a.count.Bytes() }
 
 func (a *avg) Update(groups []uint32, args []arrow.Array) error {
-	c := count{counts: a.counts}
-	if err := c.Update(groups, args[:1]); err != nil {
+	if err := a.count.Update(groups, args[:1]); err != nil {
 		return err
 	}
 	return a.add(groups, args[0])
 }
 
 func (a *avg) Merge(groups []uint32, state []arrow.Array) error {
-	c := count{counts: a.counts}
-	if err := c.Merge(groups, state[:1]); err != nil {
+	if err := a.count.Merge(groups, state[:1]); err != nil {
 		return err
 	}
 	return a.add(groups, state[1])
@@ -70,22 +68,23 @@ func (a *avg) Partial(from, to int) ([]arrow.Array, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []arrow.Array{integers(bigint(), a.counts[from:to]), s}, nil
+	return []arrow.Array{integers(bigint(), a.count.counts[from:to]), s}, nil
 }
 
 func (a *avg) Final(from, to int) (arrow.Array, error) {
 	b := column.NewBuilder(a.out, to-from)
 	for g := from; g < to; g++ {
-		if a.counts[g] == 0 {
+		n := a.count.counts[g]
+		if n == 0 {
 			b.AppendNull()
 			continue
 		}
 		var err error
 		switch s := a.summer.(type) {
 		case *realSum:
-			err = appendReal(b, s.sums[g]/float64(a.counts[g]))
+			err = appendReal(b, s.sums[g]/float64(n))
 		case *exactSum:
-			err = s.appendMean(b, g, a.counts[g])
+			err = s.appendMean(b, g, n)
 		}
 		if err != nil {
 			return nil, err

@@ -162,6 +162,5 @@ func (e *sortKeyEncoder) appendKey(dst []byte, a arrow.Array, i int) []byte {
 
 // sameEncoding reports whether the encoded values of type a can be decoded as type b.
 func sameEncoding(a, b *tipb.FieldType) bool {
-	kind := column.KindOf(a)
-	return kind == column.KindOf(b) && (!isDecimal(kind) || column.Scale(a) == column.Scale(b))
+	return column.KindOf(a) == column.KindOf(b) && scaleOf(a) == scaleOf(b)
 }

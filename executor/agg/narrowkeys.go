@@ -82,18 +82,9 @@ func narrowCoefficients(out []int64, a arrow.Array) bool {
 func (g *Grouper) widenedKeys(from, to int) []arrow.Array {
 	keys := g.narrow.inner.Keys(from, to)
 	for c, a := range keys {
-		if !g.cols[c].isWideDecimal() {
-			continue
+		if g.cols[c].isWideDecimal() {
+			keys[c] = wideDecimals(a.(*array.Int64), g.cols[c].kind)
 		}
-		wide := column.NewBuilder(g.cols[c].ft, to-from)
-		for i := range to - from {
-			if a.IsNull(i) {
-				wide.AppendNull()
-			} else {
-				wide.AppendCoef(column.CoefAt(a, i))
-			}
-		}
-		keys[c] = wide.Detach()
 	}
 	return keys
 }

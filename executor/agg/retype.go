@@ -13,8 +13,7 @@ import (
 
 // retype turns a column of type in into one of type out, which is the same but perhaps for a decimal's width.
 func retype(a arrow.Array, in, out *tipb.FieldType) (arrow.Array, error) {
-	kind := column.KindOf(out)
-	if column.KindOf(in) == kind && (!isDecimal(kind) || column.Scale(in) == column.Scale(out)) {
+	if sameEncoding(in, out) {
 		return a, nil
 	}
 	b := column.NewBuilder(out, a.Len())
@@ -30,6 +29,14 @@ func isDecimal(k column.Kind) bool {
 	return k == column.Decimal64 || k == column.Decimal128 || k == column.Decimal256
 }
 
+// scaleOf returns the scale of a decimal type, and 0 for all others.
+func scaleOf(ft *tipb.FieldType) int {
+	if isDecimal(column.KindOf(ft)) {
+		return column.Scale(ft)
+	}
+	return 0
+}
+
 func outOfRange(ft *tipb.FieldType) error {
 	name := "BIGINT"
 	switch ft.Tp {
@@ -42,23 +49,17 @@ func outOfRange(ft *tipb.FieldType) error {
 }
 
 // floats returns the numbers of a column as floats.
-func floats(a arrow.Array, ft *tipb.FieldType, buf []float64) []float64 {
+func floats(a arrow.Array, ft *tipb.FieldType) []float64 {
 	if f, ok := a.(*array.Float64); ok {
 		return f.Float64Values()
 	}
-	scale := 0
-	if isDecimal(column.KindOf(ft)) {
-		scale = column.Scale(ft)
-	}
-	buf = buf[:0]
-	for i := range a.Len() {
-		v := 0.0
+	vals, scale := make([]float64, a.Len()), int32(scaleOf(ft))
+	for i := range vals {
 		if a.IsValid(i) {
-			v = value.Decimal{Coef: column.CoefAt(a, i), Scale: int32(scale)}.Float64()
+			vals[i] = value.Decimal{Coef: column.CoefAt(a, i), Scale: scale}.Float64()
 		}
-		buf = append(buf, v)
 	}
-	return buf
+	return vals
 }
 
 // isNumber reports whether values of ft can be summed up.

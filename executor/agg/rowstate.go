@@ -90,31 +90,31 @@ func countsOfRows(out *tipb.FieldType, cols []arrow.Array, rows int) arrow.Array
 // scale. Otherwise it returns nil.
 func widened(a arrow.Array, in, out *tipb.FieldType) arrow.Array {
 	from, to := column.KindOf(in), column.KindOf(out)
-	scale := 0
-	if isDecimal(from) {
-		scale = column.Scale(in)
-	}
-	if isDecimal(to) && column.Scale(out) != scale {
+	if isDecimal(to) && column.Scale(out) != scaleOf(in) {
 		return nil
 	}
 	words, ok := a.(*array.Int64)
 	switch {
 	case from == to:
 		return a
-	case !ok || from != column.Int64 && from != column.Decimal64:
-		return nil
-	case to == column.Decimal128:
-		vals := make([]decimal128.Num, a.Len())
-		for i, v := range words.Int64Values() {
-			vals[i] = decimal128.FromI64(v)
-		}
-		return column.Primitive(to, len(vals), arrow.Decimal128Traits.CastToBytes(vals), column.NullBits(a), a.NullN())
-	case to == column.Decimal256:
-		vals := make([]decimal256.Num, a.Len())
-		for i, v := range words.Int64Values() {
-			vals[i] = decimal256.FromI64(v)
-		}
-		return column.Primitive(to, len(vals), arrow.Decimal256Traits.CastToBytes(vals), column.NullBits(a), a.NullN())
+	case ok && (from == column.Int64 || from == column.Decimal64) && (to == column.Decimal128 || to == column.Decimal256):
+		return wideDecimals(words, to)
 	}
 	return nil
+}
+
+// wideDecimals returns a column of the kind Decimal128 or Decimal256 with the given coefficients.
+func wideDecimals(a *array.Int64, kind column.Kind) arrow.Array {
+	if kind == column.Decimal128 {
+		vals := make([]decimal128.Num, a.Len())
+		for i, v := range a.Int64Values() {
+			vals[i] = decimal128.FromI64(v)
+		}
+		return column.Primitive(kind, len(vals), arrow.Decimal128Traits.CastToBytes(vals), column.NullBits(a), a.NullN())
+	}
+	vals := make([]decimal256.Num, a.Len())
+	for i, v := range a.Int64Values() {
+		vals[i] = decimal256.FromI64(v)
+	}
+	return column.Primitive(kind, len(vals), arrow.Decimal256Traits.CastToBytes(vals), column.NullBits(a), a.NullN())
 }

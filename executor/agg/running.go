@@ -29,17 +29,18 @@ func (c *count) Run(restart []bool, before Accumulator, at int) error {
 	if before != nil {
 		total = before.(*count).counts[at]
 	}
-	runCounts(c.counts, restart, total)
+	runTotals(c.counts, restart, total)
 	return nil
 }
 
-func runCounts(counts []int64, restart []bool, total int64) {
+// runTotals is Run for one number a group. total is that of the group before the first.
+func runTotals[T int64 | float64](vals []T, restart []bool, total T) {
 	for g, again := range restart {
 		if again {
 			total = 0
 		}
-		total += counts[g]
-		counts[g] = total
+		total += vals[g]
+		vals[g] = total
 	}
 }
 
@@ -54,11 +55,11 @@ func (s *sum) Run(restart []bool, before Accumulator, at int) error {
 // Run implements Runner.
 func (a *avg) Run(restart []bool, before Accumulator, at int) error {
 	if before == nil {
-		runCounts(a.counts, restart, 0)
+		runTotals(a.count.counts, restart, 0)
 		return a.run(restart, nil, 0)
 	}
 	b := before.(*avg)
-	runCounts(a.counts, restart, b.counts[at])
+	runTotals(a.count.counts, restart, b.count.counts[at])
 	return a.run(restart, b.summer, at)
 }
 
@@ -116,14 +117,8 @@ func (s *realSum) run(restart []bool, before summer, at int) error {
 	if from, ok := before.(*realSum); ok {
 		total, n = from.sums[at], from.n[at]
 	}
-	for g, again := range restart {
-		if again {
-			total, n = 0, 0
-		}
-		total += s.sums[g]
-		n += s.n[g]
-		s.sums[g], s.n[g] = total, n
-	}
+	runTotals(s.sums, restart, total)
+	runTotals(s.n, restart, n)
 	return nil
 }
 

@@ -74,7 +74,7 @@ func (s *sum) UpdateRun(run Run, args []arrow.Array) error {
 // UpdateRun implements RunAccumulator.
 func (a *avg) UpdateRun(run Run, args []arrow.Array) error {
 	run = run.valid(args[0])
-	a.counts[run.Group] += int64(run.N)
+	a.count.counts[run.Group] += int64(run.N)
 	return a.addRun(run, args[0])
 }
 
@@ -172,7 +172,7 @@ func (s *sum128) add128(hi, lo uint64) {
 }
 
 func (s *realSum) addRun(run Run, a arrow.Array) error {
-	vals, total := floats(a, s.in, s.buf), s.sums[run.Group]
+	vals, total := floats(a, s.in), s.sums[run.Group]
 	for k := range run.N {
 		total += vals[run.at(k)]
 	}

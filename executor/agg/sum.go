@@ -38,22 +38,14 @@ func (s *sum128) add(v int64) {
 	s.n++
 }
 
-func newExactSum(in *tipb.FieldType) *exactSum {
-	s := &exactSum{in: in}
-	if isDecimal(column.KindOf(in)) {
-		s.scale = column.Scale(in)
-	}
-	return s
-}
-
-func (s *exactSum) resize(groups int) {
+func (s *exactSum) Resize(groups int) {
 	s.sums = grow(s.sums, groups)
 	if s.wide != nil {
 		s.wide = grow(s.wide, groups)
 	}
 }
 
-func (s *exactSum) bytes() int64 { return int64(24*cap(s.sums) + 32*cap(s.wide)) }
+func (s *exactSum) Bytes() int64 { return int64(24*cap(s.sums) + 32*cap(s.wide)) }
 
 // add adds the values of a column. counts, if not nil, says for how many values each stands.
 func (s *exactSum) add(groups []uint32, a arrow.Array) error {
@@ -231,14 +223,13 @@ type realSum struct {
 	in   *tipb.FieldType
 	sums []float64
 	n    []int64
-	buf  []float64
 }
 
-func (s *realSum) resize(groups int) { s.sums, s.n = grow(s.sums, groups), grow(s.n, groups) }
-func (s *realSum) bytes() int64      { return int64(8*cap(s.sums) + 8*cap(s.n) + 8*cap(s.buf)) }
+func (s *realSum) Resize(groups int) { s.sums, s.n = grow(s.sums, groups), grow(s.n, groups) }
+func (s *realSum) Bytes() int64      { return int64(8*cap(s.sums) + 8*cap(s.n)) }
 
 func (s *realSum) add(groups []uint32, a arrow.Array) error {
-	vals := floats(a, s.in, s.buf)
+	vals := floats(a, s.in)
 	valid := column.NullBits(a)
 	simd.Prefetch(s.sums, groups)
 	simd.Prefetch(s.n, groups)
@@ -280,8 +271,8 @@ func appendReal(b *column.Builder, v float64) error {
 
 // summer is what sum and average share.
 type summer interface {
-	resize(groups int)
-	bytes() int64
+	Resize(groups int)
+	Bytes() int64
 	add(groups []uint32, a arrow.Array) error
 	addRun(run Run, a arrow.Array) error
 	column(from, to int, out *tipb.FieldType) (arrow.Array, error)
@@ -293,7 +284,7 @@ func newSummer(in *tipb.FieldType) summer {
 	if column.KindOf(in) == column.Float64 {
 		return &realSum{in: in}
 	}
-	return newExactSum(in)
+	return &exactSum{in: in, scale: scaleOf(in)}
 }
 
 // sum is SUM: exact for integers and decimals, else in floating point. The sum of no values is NULL.
@@ -308,9 +299,6 @@ func newSum(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
 	}
 	return &sum{summer: newSummer(args[0]), out: f.FieldType}, nil
 }
-
-func (s *sum) Resize(groups int) { s.resize(groups) }
-func (s *sum) Bytes() int64      { return s.bytes() }
 
 func (s *sum) Update(groups []uint32, args []arrow.Array) error { return s.add(groups, args[0]) }
 func (s *sum) Merge(groups []uint32, state []arrow.Array) error { return s.add(groups, state[0]) }

@@ -21,7 +21,6 @@ type variance struct {
 	sample bool // divide by n-1
 	root   bool
 	state  []moments
-	buf    []float64
 }
 
 // moments are a group's number of values, mean and sum of squared distances from the mean.
@@ -61,7 +60,7 @@ func (v *variance) Bytes() int64      { return int64(momentsSize * cap(v.state))
 
 func (v *variance) Update(groups []uint32, args []arrow.Array) error {
 	simd.Prefetch(v.state, groups)
-	vals, valid := floats(args[0], v.in, v.buf), column.NullBits(args[0])
+	vals, valid := floats(args[0], v.in), column.NullBits(args[0])
 	for i, g := range groups {
 		if !column.IsValid(valid, i) {
 			continue
