@@ -177,8 +177,7 @@ func (g *Grouper) become(f form) {
 
 // newWordTable returns an empty table, which hashes from the start if direct indexing is disabled.
 func (g *Grouper) newWordTable() *wordTable {
-	t := newWordTable()
-	t.retryFrom = expr.Threshold(g.x, directRetryKeys, 16)
+	t := &wordTable{retryFrom: expr.Threshold(g.x, directRetryKeys, 16)}
 	if !g.x.Enabled(optimization.DirectIndexing) {
 		t.settle()
 		t.recent = nil

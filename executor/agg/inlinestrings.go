@@ -261,11 +261,7 @@ func lookUpInline[N int32 | uint32](slots []inlineSlot, keys []inlineKey, listFr
 			differs = listFree
 		}
 		out[i], missed[n&(missedMax-1)] = N(s.id-1), int32(i)
-		miss := 0
-		if differs != 0 {
-			miss = 1
-		}
-		n += miss
+		n += boolToInt(differs != 0)
 	}
 	return n
 }

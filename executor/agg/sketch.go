@@ -50,25 +50,23 @@ func (s *Sketch) Add(h uint64) (grown int64) {
 	if 4*(s.n+1) > 3*len(s.slots) {
 		grown = s.rehash(max(8, 2*len(s.slots)))
 	}
-	if !s.put(h) {
+	slot := s.slotOf(h)
+	if *slot == h {
 		return grown
 	}
+	*slot = h
 	if s.n++; s.n > s.limit() {
 		grown += s.raise(s.level + 1)
 	}
 	return grown
 }
 
-// put inserts h and reports whether it is new. There must be a free slot.
-func (s *Sketch) put(h uint64) bool {
+// slotOf returns the slot that holds h, or the free slot where it belongs. There must be a free slot.
+func (s *Sketch) slotOf(h uint64) *uint64 {
 	mask := uint64(len(s.slots) - 1)
 	for i := h >> 32 & mask; ; i = (i + 1) & mask { // index by the high bits: the level forces the low ones to zero
-		switch s.slots[i] {
-		case 0:
-			s.slots[i] = h
-			return true
-		case h:
-			return false
+		if slot := &s.slots[i]; *slot == 0 || *slot == h {
+			return slot
 		}
 	}
 }
@@ -91,7 +89,7 @@ func (s *Sketch) rehash(size int) (grown int64) {
 	s.slots, s.n = make([]uint64, size), 0
 	for _, h := range old {
 		if h != 0 && bits.TrailingZeros64(h) >= int(s.level) {
-			s.put(h)
+			*s.slotOf(h) = h
 			s.n++
 		}
 	}
@@ -139,15 +137,4 @@ func Union(a, b *Sketch) (either, both int64) {
 	return all.Estimate(), both << all.level
 }
 
-func (s *Sketch) has(h uint64) bool {
-	if s.n == 0 {
-		return false
-	}
-	mask := uint64(len(s.slots) - 1)
-	for i := h >> 32 & mask; s.slots[i] != 0; i = (i + 1) & mask {
-		if s.slots[i] == h {
-			return true
-		}
-	}
-	return false
-}
+func (s *Sketch) has(h uint64) bool { return s.n > 0 && *s.slotOf(h) == h }

@@ -79,10 +79,10 @@ func (t *stringTable) hashAndPrefetch(a *array.Binary, rows []int32) {
 	prefetchStrings(&t.hashSlots, t.strings.Ends, t.strings.Data)
 }
 
-// probe returns the number of s, the k-th string that hashAndPrefetch has processed, or else the free slot where it
+// probe returns the number of s, the k-th string that hashAndPrefetch has processed, or else -1 and the free slot where it
 // belongs. The strings of the groups below stored are in t.strings. Those of later groups are still in the batch, at the rows in
 // fresh.
-func (t *stringTable) probe(a *array.Binary, s []byte, k, stored int, fresh []int32) (id uint32, slot int, found bool) {
+func (t *stringTable) probe(a *array.Binary, s []byte, k, stored int, fresh []int32) (id int32, slot int) {
 	equal := func(id uint32) bool {
 		if int(id) >= stored {
 			return string(t.trim(a.Value(int(fresh[int(id)-stored])))) == string(s)
@@ -91,7 +91,7 @@ func (t *stringTable) probe(a *array.Binary, s []byte, k, stored int, fresh []in
 	}
 	h, first := t.hash[k], t.first[k]
 	if first.id != 0 && first.tag == uint32(h>>32) && equal(first.id-1) {
-		return first.id - 1, 0, true
+		return int32(first.id - 1), 0
 	}
 	return t.lookup(h, equal)
 }
@@ -122,14 +122,13 @@ func (t *stringTable) insert(keys *batchKeys, next int, out []uint32, fresh []in
 			continue
 		}
 		s := t.trim(keys.strings.Value(int(i)))
-		id, slot, found := t.probe(keys.strings, s, k, next, fresh)
-		if !found {
-			id = uint32(len(t.hashes))
-			t.add(t.hash[k], slot)
+		id, slot := t.probe(keys.strings, s, k, next, fresh)
+		if id < 0 {
+			id = t.add(t.hash[k], slot)
 			fresh = append(fresh, i)
 		}
-		if out[i] = id; len(s) == 0 {
-			t.empty = id + 1
+		if out[i] = uint32(id); len(s) == 0 {
+			t.empty = out[i] + 1
 		}
 	}
 	return out, fresh
@@ -146,10 +145,7 @@ func (t *stringTable) find(keys *batchKeys, out []int32) []int32 {
 		out = append(out, int32(t.empty)-1)
 	}
 	for k, i := range rows {
-		id, _, found := t.probe(keys.strings, t.trim(keys.strings.Value(int(i))), k, len(t.hashes), nil)
-		if out[first+int(i)] = -1; found {
-			out[first+int(i)] = int32(id)
-		}
+		out[first+int(i)], _ = t.probe(keys.strings, t.trim(keys.strings.Value(int(i))), k, len(t.hashes), nil)
 	}
 	return out
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/textbatch"
 	"github.com/scree-db/scree/internal/simd"
 )
@@ -50,10 +49,6 @@ type wordSlot struct {
 	id  uint32
 }
 
-func newWordTable() *wordTable {
-	return &wordTable{retryFrom: directRetryKeys}
-}
-
 func (t *wordTable) size() int64 {
 	n := int64(16*len(t.slots) + 8*cap(t.rising))
 	if t.near != nil {
@@ -78,11 +73,7 @@ func (t *wordTable) insertRising(words []uint64, out []uint32, fresh []int32) (_
 	}
 	for i, k := range words { // whether a key is new is chance: counting is faster than a branch
 		t.rising[n+at], news[at] = k, int32(i)
-		isNew := 0
-		if k != last {
-			isNew = 1
-		}
-		at += isNew
+		at += boolToInt(k != last)
 		out[i], last = uint32(n+at-1), k
 	}
 	t.rising = t.rising[:n+at]
@@ -264,11 +255,7 @@ func (t *wordTable) lookup(words []uint64, out []uint32, missed *[missedMax]int3
 		}
 		out[i] = s.id - 1
 		missed[n&(missedMax-1)] = int32(i)
-		miss := 0
-		if other != 0 {
-			miss = 1
-		}
-		n += miss
+		n += boolToInt(other != 0)
 	}
 	return n
 }
@@ -294,51 +281,46 @@ func (t *wordTable) insertNullable(keys *batchKeys, id uint32, out []uint32, fre
 	return fresh
 }
 
+// wordSlotOf returns the slot that holds k, or the free slot where it belongs.
+func wordSlotOf(slots []wordSlot, k uint64) *wordSlot {
+	for at := simd.HashWord(k); ; at++ {
+		if s := &slots[at&uint64(len(slots)-1)]; s.id == 0 || s.key == k {
+			return s
+		}
+	}
+}
+
 // number returns the number of k, which is next if k is new.
 func (t *wordTable) number(k uint64, next uint32) uint32 {
-	slots, mask := t.slots, uint64(len(t.slots)-1)
-	h := simd.HashWord(k) & mask
-	for slots[h].id != 0 {
-		if slots[h].key == k {
-			return slots[h].id - 1
-		}
-		h = (h + 1) & mask
+	s := wordSlotOf(t.slots, k)
+	if s.id != 0 {
+		return s.id - 1
 	}
-	slots[h] = wordSlot{key: k, id: next + 1}
-	if t.used++; 2*t.used > len(slots) {
-		t.resize(moreSlots(len(slots)))
+	*s = wordSlot{key: k, id: next + 1}
+	if t.used++; 2*t.used > len(t.slots) {
+		t.resize(moreSlots(len(t.slots)))
 	}
 	return next
 }
 
 func (t *wordTable) resize(size int) {
-	old := t.slots
-	t.slots = make([]wordSlot, size)
-	mask := uint64(len(t.slots) - 1)
-	for _, s := range old {
-		if s.id == 0 {
-			continue
+	slots := make([]wordSlot, size)
+	for _, s := range t.slots {
+		if s.id != 0 {
+			*wordSlotOf(slots, s.key) = s
 		}
-		h := simd.HashWord(s.key) & mask
-		for t.slots[h].id != 0 {
-			h = (h + 1) & mask
-		}
-		t.slots[h] = s
 	}
+	t.slots = slots
 }
 
 func (t *wordTable) find(keys *batchKeys, out []int32) []int32 {
 	t.settle()
-	slots, mask := t.slots, uint64(len(t.slots)-1)
+	slots := t.slots
 	for i, k := range keys.words {
 		if i%missedMax == 0 {
 			t.prefetch(keys.words[i:min(i+missedMax, len(keys.words))])
 		}
-		h := simd.HashWord(k) & mask
-		for slots[h].id != 0 && slots[h].key != k {
-			h = (h + 1) & mask
-		}
-		out = append(out, int32(slots[h].id)-1)
+		out = append(out, int32(wordSlotOf(slots, k).id)-1)
 	}
 	return out
 }
@@ -369,17 +351,17 @@ func (t hashSlots) withoutScratch() hashSlots { return hashSlots{slots: t.slots,
 
 func newHashSlots() hashSlots { return hashSlots{slots: make([]hashSlot, minSlots)} }
 
-// lookup returns the number of the key with hash h, or the free slot where it belongs.
-func (t *hashSlots) lookup(h uint64, equal func(id uint32) bool) (id uint32, slot int, found bool) {
+// lookup returns the number of the key with hash h, or -1 and the free slot where it belongs.
+func (t *hashSlots) lookup(h uint64, equal func(id uint32) bool) (id int32, slot int) {
 	mask := uint64(len(t.slots) - 1)
 	tag := uint32(h >> 32)
 	for at := h & mask; ; at = (at + 1) & mask {
 		s := t.slots[at]
 		if s.id == 0 {
-			return 0, int(at), false
+			return -1, int(at)
 		}
 		if s.tag == tag && equal(s.id-1) {
-			return s.id - 1, 0, true
+			return int32(s.id - 1), 0
 		}
 	}
 }
@@ -439,13 +421,14 @@ func prefetchStrings[P int32 | int](t *hashSlots, starts []P, data []byte) {
 	simd.Prefetch(data, positions)
 }
 
-// add puts the next key number into a free slot.
-func (t *hashSlots) add(h uint64, slot int) {
+// add puts the next key number into a free slot, and returns it.
+func (t *hashSlots) add(h uint64, slot int) int32 {
 	t.hashes = append(column.Grow(t.hashes, 1), h)
 	t.slots[slot] = hashSlot{tag: uint32(h >> 32), id: uint32(len(t.hashes))}
 	if 2*len(t.hashes) > len(t.slots) {
 		t.rehash(moreSlots(len(t.slots)))
 	}
+	return int32(len(t.hashes) - 1)
 }
 
 func (t *hashSlots) rehash(size int) {
@@ -486,7 +469,7 @@ var tupleFactors = [maxPackedColumns + 1]uint64{
 	0xc4ceb9fe1a85ec53, 0x2545f4914f6cdd1d, 0x9fb21c651e98df25, 0xa0761d6478bd642f,
 }
 
-// look hashes the keys of a batch and fetches their slots.
+// look hashes the keys of a batch, fetches their slots and compares them.
 func (t *tupleTable) look(words []uint64, rows int) {
 	hash := t.begin(rows)
 	for i := range hash {
@@ -498,35 +481,28 @@ func (t *tupleTable) look(words []uint64, rows int) {
 	}
 	simd.Hash(hash, hash)
 	t.fetch()
+	t.compare(words)
 }
 
 func (t *tupleTable) equal(id uint32, key []uint64) bool {
-	have := t.keys[int(id)*t.stride:][:len(key):len(key)]
-	for i, w := range key {
-		if have[i] != w {
-			return false
-		}
-	}
-	return true
+	return slices.Equal(t.keys[int(id)*t.stride:][:len(key)], key)
 }
 
 func (t *tupleTable) insert(keys *batchKeys, _ int, out []uint32, fresh []int32) ([]uint32, []int32) {
 	t.look(keys.words, keys.rows)
-	t.compare(keys.words)
 	for i := range keys.rows {
 		if t.differs[i] == 0 {
 			out = append(out, t.first[i].id-1)
 			continue
 		}
 		key := keys.words[i*t.stride:][:t.stride]
-		id, slot, found := t.lookup(t.hash[i], func(id uint32) bool { return t.equal(id, key) })
-		if !found {
-			id = uint32(len(t.hashes))
+		id, slot := t.lookup(t.hash[i], func(id uint32) bool { return t.equal(id, key) })
+		if id < 0 {
 			t.keys = append(column.Grow(t.keys, len(key)), key...)
-			t.add(t.hash[i], slot)
+			id = t.add(t.hash[i], slot)
 			fresh = append(fresh, int32(i))
 		}
-		out = append(out, id)
+		out = append(out, uint32(id))
 	}
 	return out, fresh
 }
@@ -557,19 +533,14 @@ func (t *tupleTable) compare(words []uint64) {
 
 func (t *tupleTable) find(keys *batchKeys, out []int32) []int32 {
 	t.look(keys.words, keys.rows)
-	t.compare(keys.words)
 	for i := range keys.rows {
 		if t.differs[i] == 0 {
 			out = append(out, int32(t.first[i].id)-1)
 			continue
 		}
 		key := keys.words[i*t.stride:][:t.stride]
-		id, _, found := t.lookup(t.hash[i], func(id uint32) bool { return t.equal(id, key) })
-		if !found {
-			out = append(out, -1)
-			continue
-		}
-		out = append(out, int32(id))
+		id, _ := t.lookup(t.hash[i], func(id uint32) bool { return t.equal(id, key) })
+		out = append(out, id)
 	}
 	return out
 }
@@ -603,11 +574,11 @@ func (t *byteTable) look(keys *byteKeys) {
 	prefetchStrings(&t.hashSlots, t.starts, t.data)
 }
 
-// number returns the number of the i-th key of the batch that look has seen, or the free slot where it belongs.
-func (t *byteTable) number(keys *byteKeys, i int) (id uint32, slot int, found bool) {
+// number returns the number of the i-th key of the batch that look has seen, or -1 and the free slot where it belongs.
+func (t *byteTable) number(keys *byteKeys, i int) (id int32, slot int) {
 	h, key, s := t.hash[i], keys.at(i), t.first[i]
 	if s.id != 0 && s.tag == uint32(h>>32) && t.equal(s.id-1, key) {
-		return s.id - 1, 0, true
+		return int32(s.id - 1), 0
 	}
 	return t.lookup(h, func(id uint32) bool { return t.equal(id, key) })
 }
@@ -618,16 +589,15 @@ func (t *byteTable) insert(keys *batchKeys, _ int, out []uint32, fresh []int32) 
 		t.data, t.starts = make([]byte, 0, len(keys.bytes.data)), column.Grow(t.starts, keys.rows)
 	}
 	for i := range keys.rows {
-		id, slot, found := t.number(keys.bytes, i)
-		if !found {
-			id = uint32(len(t.hashes))
+		id, slot := t.number(keys.bytes, i)
+		if id < 0 {
 			key := keys.bytes.at(i)
 			t.data = append(column.Grow(t.data, len(key)), key...)
 			t.starts = append(column.Grow(t.starts, 1), len(t.data))
-			t.add(t.hash[i], slot)
+			id = t.add(t.hash[i], slot)
 			fresh = append(fresh, int32(i))
 		}
-		out = append(out, id)
+		out = append(out, uint32(id))
 	}
 	return out, fresh
 }
@@ -635,12 +605,8 @@ func (t *byteTable) insert(keys *batchKeys, _ int, out []uint32, fresh []int32) 
 func (t *byteTable) find(keys *batchKeys, out []int32) []int32 {
 	t.look(keys.bytes)
 	for i := range keys.rows {
-		id, _, found := t.number(keys.bytes, i)
-		if !found {
-			out = append(out, -1)
-			continue
-		}
-		out = append(out, int32(id))
+		id, _ := t.number(keys.bytes, i)
+		out = append(out, id)
 	}
 	return out
 }
@@ -675,7 +641,7 @@ func (k *byteKeys) at(i int) []byte {
 func (k *byteKeys) encode(cols []keyColumn, in []arrow.Array, rows int) {
 	k.data, k.ends = k.data[:0], k.ends[:0]
 	if a, ok := in[0].(*array.Binary); ok && len(cols) == 1 && a.NullN() == 0 && (cols[0].coll == nil || cols[0].trimmed) {
-		k.encodeStrings(a, cols[0].trimmed)
+		k.encodeStrings(&cols[0], a)
 		return
 	}
 	k.texts = resize(k.texts, len(cols))
@@ -699,15 +665,12 @@ func (k *byteKeys) encode(cols []keyColumn, in []arrow.Array, rows int) {
 }
 
 // encodeStrings is encode for a single column of strings, compared as they are or without trailing spaces.
-func (k *byteKeys) encodeStrings(a *array.Binary, trim bool) {
+func (k *byteKeys) encodeStrings(c *keyColumn, a *array.Binary) {
 	offsets, data := a.ValueOffsets(), a.ValueBytes()
 	k.data, k.ends = slices.Grow(k.data, len(data)+5*a.Len()), slices.Grow(k.ends, a.Len())
 	for i := range a.Len() {
-		v := data[offsets[i]:offsets[i+1]]
-		if trim && len(v) > 0 && v[len(v)-1] == ' ' {
-			v = value.TrimSpaces(v)
-		}
-		k.appendString(v)
+		from, to := c.bounds(offsets, data, i)
+		k.appendString(data[from:to])
 		k.ends = append(k.ends, len(k.data))
 	}
 }
