@@ -46,7 +46,7 @@ type Grouper struct {
 	null   int32   // the number of the NULL key of formWord, -1 if there is none yet
 	fresh  []int32 // rows of the batch that gave new groups
 	words  []uint64
-	parts  []uint64 // scratch for packInterned: the first integer of all keys, then the second, and so on
+	parts  []uint64 // scratch for packWords: the first integer of all keys, then the second, and so on
 	bytes  byteKeys
 	found  spellingCache[int32] // results of Find since the last new group
 }
@@ -336,10 +336,10 @@ func (g *Grouper) Group(cols []arrow.Array, rows int, out []uint32) []uint32 {
 		return out
 	}
 	cols = g.decodeForForm(cols)
-	keys, ok := g.encode(cols, rows)
+	keys, ok := g.encode(cols, rows, false)
 	for !ok {
 		g.promote(cols)
-		keys, ok = g.encode(cols, rows)
+		keys, ok = g.encode(cols, rows, false)
 	}
 	g.fresh = column.Grow(g.fresh[:0], min(rows, firstGroups))
 	out, g.fresh = g.table.insert(&keys, g.count, out[:0], g.fresh)
@@ -367,9 +367,9 @@ func (g *Grouper) Find(cols []arrow.Array, rows int, out []int32) []int32 {
 
 // FindWithNulls is Find for keys of several columns, in which NULL equals NULL.
 func (g *Grouper) FindWithNulls(cols []arrow.Array, rows int, out []int32) []int32 {
-	keys, ok := g.encode(cols, rows)
+	keys, ok := g.encode(cols, rows, false)
 	if !ok { // some string is longer than every key of the table
-		keys = g.truncated(cols, rows)
+		keys, _ = g.encode(cols, rows, true)
 	}
 	return g.keyed().find(&keys, out[:0])
 }
@@ -390,44 +390,29 @@ func (g *Grouper) find(cols []arrow.Array, rows int, out []int32) []int32 {
 	return out
 }
 
-// encode brings keys into the form of the table; ok is false if it cannot hold them.
-func (g *Grouper) encode(cols []arrow.Array, rows int) (keys batchKeys, ok bool) {
+// encode brings keys into the form of the table; ok is false if it cannot hold them. If mark is set, the values that do not fit
+// become a mark that no key has instead.
+func (g *Grouper) encode(cols []arrow.Array, rows int, mark bool) (keys batchKeys, ok bool) {
 	keys.rows = rows
-	switch g.form {
-	case formDigests:
+	switch {
+	case g.form == formDigests:
 		keys.cols, ok = cols, true
-	case formBytes:
+	case g.form == formBytes:
 		g.bytes.encode(g.cols, cols, rows)
 		keys.bytes, ok = &g.bytes, true
-	case formString:
+	case g.form == formString:
 		keys.strings, ok = cols[0].(*array.Binary)
 		keys.valid = column.NullBits(cols[0])
-	case formLanes:
-		ok = g.packWords(cols, rows, false)
-	case formWord:
+	case g.lanes != nil:
+		ok = g.packWords(cols, rows, mark)
+	case g.form == formWord:
 		keys.valid, keys.null = column.NullBits(cols[0]), &g.null
 		fallthrough
-	case formNames:
-		if g.lanes != nil {
-			ok = g.packInterned(cols, rows)
-			break
-		}
-		fallthrough
-	case formTuple:
-		ok = g.encodeWords(cols, rows, false)
+	default:
+		ok = g.encodeWords(cols, rows, mark)
 	}
 	keys.words = g.words
 	return keys, ok
-}
-
-// truncated encodes keys with a mark that no key has in the place of values that the form cannot hold.
-func (g *Grouper) truncated(cols []arrow.Array, rows int) batchKeys {
-	if g.form == formLanes {
-		g.packWords(cols, rows, true)
-	} else {
-		g.encodeWords(cols, rows, true)
-	}
-	return batchKeys{rows: rows, words: g.words}
 }
 
 // promote goes over to the next form that can hold the keys so far, and perhaps cols.
@@ -460,7 +445,7 @@ func (g *Grouper) reinsert() {
 	for c, k := range g.keys {
 		kept[c] = k.Array()
 	}
-	keys, ok := g.encode(kept, g.count)
+	keys, ok := g.encode(kept, g.count, false)
 	if !ok { // formNames starts with equal lanes, which can be too narrow for the existing keys
 		g.promote(kept)
 		return

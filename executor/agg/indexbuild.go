@@ -138,7 +138,8 @@ func (b *indexBuild) encode(g *Grouper) error {
 	}
 	return forEach(b.ctx, b.workers, len(b.chunks), func(_, i int) error {
 		encoder := Grouper{cols: g.cols, form: g.form, lanes: g.lanes}
-		keys, ok := encoder.encode(b.columnsOf(i))
+		cols, rows := b.columnsOf(i)
+		keys, ok := encoder.encode(cols, rows, false)
 		if b.chunks[i].words = keys.words; !ok {
 			return errKeyTooLarge
 		}

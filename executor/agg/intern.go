@@ -20,7 +20,7 @@ type stringInterner struct {
 	count   int
 	out     []uint32
 	fresh   []int32
-	words   []uint64 // scratch for packInterned
+	words   []uint64 // scratch for packWords
 
 	source    column.SourceKey // of the last column.Picked
 	picked    int              // rows that have referred to source
@@ -87,37 +87,6 @@ func (g *Grouper) internedLanes() []lane {
 		}
 	}
 	return lanesOf(len(g.cols))
-}
-
-// packInterned is packWords for keys with interned strings.
-func (g *Grouper) packInterned(cols []arrow.Array, rows int) (ok bool) {
-	stride := wordsOf(g.lanes)
-	g.words = resize(g.words, rows*stride)
-	parts := g.words
-	if stride > 1 {
-		g.parts = resize(g.parts, rows*stride)
-		parts = g.parts
-	}
-	clear(parts)
-	for c, l := range g.lanes {
-		n, part := g.names[c], parts[l.word*rows:][:rows]
-		if n == nil {
-			ok = g.cols[c].pack(part, l, cols[c], false)
-		} else {
-			n.words = resize(n.words, rows)
-			n.put(n.words, 1, cols[c])
-			ok = packInts(part, l, n.words, 0, 0, column.NullBits(cols[c]), false)
-		}
-		if !ok {
-			return false
-		}
-	}
-	for word := 0; stride > 1 && word < stride; word++ {
-		for i, w := range parts[word*rows:][:rows] {
-			g.words[i*stride+word] = w
-		}
-	}
-	return true
 }
 
 // cacheSourceIDs ensures that the source rows of p have cached IDs. It returns false while too few rows have been picked for a

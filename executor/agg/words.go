@@ -24,8 +24,8 @@ func (g *Grouper) encodeWords(cols []arrow.Array, rows int, mark bool) (ok bool)
 	if rows == 0 {
 		return true
 	}
-	if stride > 1 {
-		clearEvery(g.words, stride-1, stride)
+	for i := stride - 1; stride > 1 && i < len(g.words); i += stride {
+		g.words[i] = 0
 	}
 	for c := range g.cols {
 		if g.form == formNames && g.names[c] != nil {
@@ -50,26 +50,16 @@ func (g *Grouper) encodeWords(cols []arrow.Array, rows int, mark bool) (ok bool)
 	return true
 }
 
-func clearEvery(words []uint64, from, stride int) {
-	for i := from; i < len(words); i += stride {
-		words[i] = 0
-	}
-}
-
 // putWords writes the column's words to every stride-th place of out.
 func (c *keyColumn) putWords(out []uint64, stride int, a arrow.Array, mark bool) (ok bool) {
 	switch a := a.(type) {
-	case *array.Int64:
-		if vals := a.Int64Values(); stride == 1 {
-			copy(out, arrow.Uint64Traits.CastFromBytes(arrow.Int64Traits.CastToBytes(vals)))
+	case *array.Int64, *array.Uint64:
+		if words, _ := IntegersOf(a); stride == 1 {
+			copy(out, words)
 		} else {
-			for i, v := range vals {
-				out[i*stride] = uint64(v)
+			for i, w := range words {
+				out[i*stride] = w
 			}
-		}
-	case *array.Uint64:
-		for i, v := range a.Uint64Values() {
-			out[i*stride] = v
 		}
 	case *array.Float64:
 		for i, v := range a.Float64Values() {
@@ -133,13 +123,34 @@ func lastString(s []byte) (w uint64) {
 // fitsLane reports whether a column can share a word, as long as its values are small.
 func (c *keyColumn) fitsLane() bool { return c.kind != column.Float64 && c.fitsWord() }
 
-// packWords fills g.words with words that the columns share. A value too large for its lane ends it, unless mark is set.
+// packWords fills g.words with words that the columns share, in which interned strings have their IDs. A value too large for its
+// lane ends it, unless mark is set.
 func (g *Grouper) packWords(cols []arrow.Array, rows int, mark bool) (ok bool) {
-	g.words = slices.Grow(g.words[:0], rows)[:rows]
-	clear(g.words)
+	stride := wordsOf(g.lanes)
+	g.words = slices.Grow(g.words[:0], rows*stride)[:rows*stride]
+	parts := g.words
+	if stride > 1 {
+		g.parts = resize(g.parts, rows*stride)
+		parts = g.parts
+	}
+	clear(parts)
 	for c, l := range g.lanes {
-		if !g.cols[c].pack(g.words, l, cols[c], mark) {
+		part := parts[l.word*rows:][:rows]
+		if g.form == formNames && g.names[c] != nil {
+			n := g.names[c]
+			n.words = resize(n.words, rows)
+			n.put(n.words, 1, cols[c])
+			ok = packInts(part, l, n.words, 0, 0, column.NullBits(cols[c]), mark)
+		} else {
+			ok = g.cols[c].pack(part, l, cols[c], mark)
+		}
+		if !ok {
 			return false
+		}
+	}
+	for word := 0; stride > 1 && word < stride; word++ {
+		for i, w := range parts[word*rows:][:rows] {
+			g.words[i*stride+word] = w
 		}
 	}
 	return true
