@@ -102,21 +102,13 @@ func (d *Distinct) empty(use func(pairs []arrow.Array, rows int) error) error {
 	if err := d.bitmaps.each(use); err != nil {
 		return err
 	}
-	if err := eachKeys(d.seen, use); err != nil {
-		return err
-	}
-	return d.forget()
-}
-
-// eachKeys gives all keys of a grouper to use, batch by batch.
-func eachKeys(g *Grouper, use func(keys []arrow.Array, rows int) error) error {
-	for from := 0; from < g.Len(); from += column.BatchSize {
-		to := min(from+column.BatchSize, g.Len())
-		if err := use(g.Keys(from, to), to-from); err != nil {
+	for from := 0; from < d.seen.Len(); from += column.BatchSize {
+		to := min(from+column.BatchSize, d.seen.Len())
+		if err := use(d.seen.Keys(from, to), to-from); err != nil {
 			return err
 		}
 	}
-	return nil
+	return d.forget()
 }
 
 func (d *Distinct) forget() (err error) {

@@ -244,11 +244,6 @@ type cellItems struct {
 	cell []byte
 }
 
-func newCellItems(f *tipb.Expr, in *tipb.FieldType) (itemCodec[string], error) {
-	keys, err := newSortKeyEncoder(f, in)
-	return &cellItems{keys: keys}, err
-}
-
 func (c *cellItems) item(a arrow.Array, i int) string {
 	c.cell = endCell(c.keys.appendKey(c.cell[:0], a, i), a, i)
 	return string(c.cell)

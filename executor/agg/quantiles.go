@@ -67,8 +67,8 @@ func newPercentile(f *tipb.Expr, arg *tipb.FieldType) (Accumulator, error) {
 	if cellWidth(column.KindOf(p.Input)) == 8 {
 		return &quantiles[uint64]{percentileResult: newPercentileResult[uint64](f, p, wordItems{}), approximate: approximate}, nil
 	}
-	cells, err := newCellItems(f, p.Input)
-	return &quantiles[string]{percentileResult: newPercentileResult(f, p, cells), approximate: approximate}, err
+	keys, err := newSortKeyEncoder(f, p.Input)
+	return &quantiles[string]{percentileResult: newPercentileResult(f, p, &cellItems{keys: keys}), approximate: approximate}, err
 }
 
 func (g *quantileGroup[T]) height() int {

@@ -65,8 +65,8 @@ func newSlidingPercentile(f *tipb.Expr, arg *tipb.FieldType) (Sliding, error) {
 	if cellWidth(column.KindOf(p.Input)) == 8 {
 		return &slidingPercentile[uint64]{percentileResult: newPercentileResult[uint64](f, p, wordItems{})}, nil
 	}
-	cells, err := newCellItems(f, p.Input)
-	return &slidingPercentile[string]{percentileResult: newPercentileResult(f, p, cells)}, err
+	keys, err := newSortKeyEncoder(f, p.Input)
+	return &slidingPercentile[string]{percentileResult: newPercentileResult(f, p, &cellItems{keys: keys})}, err
 }
 
 func (s *slidingPercentile[T]) Bytes() int64 { return s.heap + int64(s.slots*s.items.size()) }
