@@ -2,84 +2,52 @@ package optimization
 
 // Executor fast paths. An ID is a bit of the DAG request's flags, so it is never renumbered or reused.
 // docs/reference/optimizations.md describes each.
-const (
+var (
 	// Scans.
 
-	ColumnarReplica ID = iota
-	ZoneMaps
-	ZoneMapMinMax
-	TopNBlockSkipping
-	ParallelScan
-	EncodedExecution
-	LateMaterialization
-	BatchCoalescing
+	ColumnarReplica     = declare(0, "columnar_replica")
+	ZoneMaps            = declare(1, "zone_maps")
+	ZoneMapMinMax       = declare(2, "zone_map_min_max")
+	TopNBlockSkipping   = declare(3, "top_n_block_skipping")
+	ParallelScan        = declare(4, "parallel_scan")
+	EncodedExecution    = declare(5, "encoded_execution")
+	LateMaterialization = declare(6, "late_materialization")
+	BatchCoalescing     = declare(7, "batch_coalescing")
 
 	// Aggregations and joins.
 
-	PackedKeys
-	DirectIndexing
-	RunAggregation
-	PartialAggregationBypass
-	ParallelAggregation
-	ParallelJoin
-	RangeJoin
+	PackedKeys               = declare(8, "packed_keys")
+	DirectIndexing           = declare(9, "direct_indexing")
+	RunAggregation           = declare(10, "run_aggregation")
+	PartialAggregationBypass = declare(11, "partial_aggregation_bypass")
+	ParallelAggregation      = declare(12, "parallel_aggregation")
+	ParallelJoin             = declare(13, "parallel_join")
+	RangeJoin                = declare(14, "range_join")
 
 	// Sorts and windows.
 
-	TopNThreshold
-	SortKeyPacking
-	ParallelSort
-	IncrementalWindow
-	ParallelWindow
+	TopNThreshold     = declare(15, "top_n_threshold")
+	SortKeyPacking    = declare(16, "sort_key_packing")
+	ParallelSort      = declare(17, "parallel_sort")
+	IncrementalWindow = declare(18, "incremental_window")
+	ParallelWindow    = declare(19, "parallel_window")
 
 	// Expressions.
 
-	SelectionKernels
-	DictionaryEvaluation
-	BranchFreeEvaluation
-	Memoization
-	NarrowDecimals
-	InListHashing
-	PatternSpecialization
+	SelectionKernels      = declare(20, "selection_kernels")
+	DictionaryEvaluation  = declare(21, "dictionary_evaluation")
+	BranchFreeEvaluation  = declare(22, "branch_free_evaluation")
+	Memoization           = declare(23, "memoization")
+	NarrowDecimals        = declare(24, "narrow_decimals")
+	InListHashing         = declare(25, "in_list_hashing")
+	PatternSpecialization = declare(26, "pattern_specialization")
 
 	// Aggregations.
-	SingletonBypass
+	SingletonBypass = declare(27, "singleton_bypass")
 
 	// Joins.
-	NullAwareIndex
+	NullAwareIndex = declare(28, "null_aware_index")
 )
-
-var fastPathNames = [SizeThresholds]string{
-	ColumnarReplica:          "columnar_replica",
-	ZoneMaps:                 "zone_maps",
-	ZoneMapMinMax:            "zone_map_min_max",
-	TopNBlockSkipping:        "top_n_block_skipping",
-	ParallelScan:             "parallel_scan",
-	EncodedExecution:         "encoded_execution",
-	LateMaterialization:      "late_materialization",
-	BatchCoalescing:          "batch_coalescing",
-	PackedKeys:               "packed_keys",
-	DirectIndexing:           "direct_indexing",
-	RunAggregation:           "run_aggregation",
-	PartialAggregationBypass: "partial_aggregation_bypass",
-	ParallelAggregation:      "parallel_aggregation",
-	ParallelJoin:             "parallel_join",
-	RangeJoin:                "range_join",
-	TopNThreshold:            "top_n_threshold",
-	SortKeyPacking:           "sort_key_packing",
-	ParallelSort:             "parallel_sort",
-	IncrementalWindow:        "incremental_window",
-	ParallelWindow:           "parallel_window",
-	SelectionKernels:         "selection_kernels",
-	DictionaryEvaluation:     "dictionary_evaluation",
-	BranchFreeEvaluation:     "branch_free_evaluation",
-	Memoization:              "memoization",
-	NarrowDecimals:           "narrow_decimals",
-	InListHashing:            "in_list_hashing",
-	PatternSpecialization:    "pattern_specialization",
-	SingletonBypass:          "singleton_bypass",
-	NullAwareIndex:           "null_aware_index",
-}
 
 // Usage records the fast paths that one operator or expression has applied. It serves fast paths that depend on the data and
 // are chosen batch by batch. It is not safe for concurrent use.

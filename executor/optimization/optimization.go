@@ -26,22 +26,21 @@ const (
 	SizeThresholds ID = 63 - firstFlag
 	firstRule         = SizeThresholds + 1
 	maxIDs            = firstRule + 64*ID(len(Rules{}))
-
-	sizeThresholdsName = "size_thresholds"
 )
 
-var applications [maxIDs]atomic.Uint64
+var (
+	names        = [maxIDs]string{SizeThresholds: "size_thresholds"}
+	applications [maxIDs]atomic.Uint64
+)
+
+// declare gives an optimization its name.
+func declare(id ID, name string) ID {
+	names[id] = name
+	return id
+}
 
 // String returns the name that scree_disabled_optimizations accepts.
-func (id ID) String() string {
-	switch {
-	case id == SizeThresholds:
-		return sizeThresholdsName
-	case id >= firstRule:
-		return ruleNames[id-firstRule]
-	}
-	return fastPathNames[id]
-}
+func (id ID) String() string { return names[id] }
 
 // IsRule reports whether id is an optimizer rule.
 func (id ID) IsRule() bool { return id >= firstRule }
@@ -55,8 +54,8 @@ func (id ID) Applications() uint64 { return applications[id].Load() }
 // All lists the fast paths and rules, without [SizeThresholds].
 func All() []ID {
 	var all []ID
-	for id := range firstRule + ID(len(ruleNames)) {
-		if id.IsRule() || int(id) < len(fastPathNames) && fastPathNames[id] != "" {
+	for id := range maxIDs {
+		if id != SizeThresholds && names[id] != "" {
 			all = append(all, id)
 		}
 	}
@@ -97,14 +96,14 @@ func (s Set) With(ids ...ID) Set {
 
 // String returns the sorted, comma-separated names, which Parse accepts.
 func (s Set) String() string {
-	var names []string
+	var list []string
 	for _, id := range append(All(), SizeThresholds) {
 		if s.Has(id) {
-			names = append(names, id.String())
+			list = append(list, id.String())
 		}
 	}
-	slices.Sort(names)
-	return strings.Join(names, ",")
+	slices.Sort(list)
+	return strings.Join(list, ",")
 }
 
 // UnknownError reports a name that belongs to no optimization.
@@ -113,9 +112,9 @@ type UnknownError struct{ Name string }
 func (e *UnknownError) Error() string { return fmt.Sprintf("unknown optimization %q", e.Name) }
 
 // byName maps names to sets. "all" stands for every fast path and rule, and a removed optimization for none. It is built on first
-// use, when all rules have been declared.
+// use, when all optimizations have been declared.
 var byName = sync.OnceValue(func() map[string][]ID {
-	m := map[string][]ID{"all": All(), sizeThresholdsName: {SizeThresholds}}
+	m := map[string][]ID{"all": All(), SizeThresholds.String(): {SizeThresholds}}
 	for _, removed := range []string{"columnar_load", "exchange_rollup", "native_lock", "semi_join_to_aggregation"} {
 		m[removed] = nil
 	}

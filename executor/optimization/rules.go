@@ -127,13 +127,13 @@ var (
 	WritePrepared           = rule("write_prepared")
 )
 
-// ruleNames has the name of each rule, from firstRule on.
-var ruleNames []string
+// nextRule is the ID of the next rule that is declared.
+var nextRule = firstRule
 
 // rule declares the next rule. Its ID depends on the order of declaration, and never leaves the process.
 func rule(name string) ID {
-	ruleNames = append(ruleNames, name)
-	return firstRule + ID(len(ruleNames)-1)
+	nextRule++
+	return declare(nextRule-1, name)
 }
 
 // InTransactionClient reports whether the transaction client applies the optimization. It counts that in its metrics, and does not
