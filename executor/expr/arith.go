@@ -27,8 +27,8 @@ func arithFunctions() functions {
 		tipb.ScalarFuncSig_IntDivideInt:     {spec: "ii:i", bind: bindDivideInts(divideInt, false)},
 		tipb.ScalarFuncSig_IntDivideDecimal: {spec: "dd:i", row: intDivideDecimal},
 	}
-	plus := function{spec: "ii:i", bind: bindInts(plusInt, densePlus)}
-	minus := function{spec: "ii:i", bind: bindInts(minusInt, denseMinus)}
+	plus := function{spec: "ii:i", bind: bindInts(plusInt, simd.Add)}
+	minus := function{spec: "ii:i", bind: bindInts(minusInt, simd.Subtract)}
 	for sig := tipb.ScalarFuncSig_PlusIntUnsignedUnsigned; sig <= tipb.ScalarFuncSig_PlusIntSignedSigned; sig++ {
 		out[sig] = plus
 	}
@@ -42,7 +42,7 @@ func arithFunctions() functions {
 		out[sig] = function{spec: "ii:i", bind: bindDivideInts(divideInt, false)}
 	}
 	out[tipb.ScalarFuncSig_PlusInt], out[tipb.ScalarFuncSig_MinusInt] = plus, minus
-	times := function{spec: "ii:i", bind: bindInts(timesInt, denseTimes)}
+	times := function{spec: "ii:i", bind: bindInts(timesInt, simd.Multiply)}
 	out[tipb.ScalarFuncSig_MultiplyInt], out[tipb.ScalarFuncSig_MultiplyIntUnsigned] = times, times
 	out[tipb.ScalarFuncSig_ModInt] = function{spec: "ii:i", bind: bindDivideInts(modInt, true)}
 	return out
@@ -90,8 +90,8 @@ func (f *frame) intName() string {
 	return "BIGINT"
 }
 
-// denseInts computes whole slices of signed words and returns how many overflows there were (any non-zero number).
-type denseInts func(a, b, out []int64) uint64
+// denseInts computes whole slices of signed words and reports whether any result overflowed.
+type denseInts func(out, a, b []int64) (overflow bool)
 
 // bindInts uses the dense loop where all is signed. What it computes at rows that do not count is not looked at; should
 // there be an overflow, the row function finds out whether it counts.
@@ -109,7 +109,7 @@ func bindInts(row rowFn, dense denseInts) func(f *frame) (kernel, error) {
 				return slow(f, rows)
 			}
 			a, b := f.a[0].words(rows.n, &spread[0]), f.a[1].words(rows.n, &spread[1])
-			if dense(a, b, f.out.i64) != 0 {
+			if dense(f.out.i64, a, b) {
 				return slow(f, rows)
 			}
 			return nil
@@ -131,12 +131,6 @@ func (v *vec) words(n int, buf *[]int64) []int64 {
 	}
 	return *buf
 }
-
-func densePlus(a, b, out []int64) uint64 { return uint64(b2i(simd.Add(out, a, b))) }
-
-func denseMinus(a, b, out []int64) uint64 { return uint64(b2i(simd.Subtract(out, a, b))) }
-
-func denseTimes(a, b, out []int64) uint64 { return uint64(b2i(simd.Multiply(out, a, b))) }
 
 func addWide(a, b wideInt) (_ wideInt, carry bool) {
 	if a.neg == b.neg {

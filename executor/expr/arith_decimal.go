@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/simd"
 )
 
 func (v *vec) intText(i int) string {
@@ -32,11 +33,11 @@ func decimalRow(symbol string, op func(a, b value.Decimal) (value.Decimal, error
 }
 
 func bindPlusDecimal(f *frame) (kernel, error) {
-	return bindAdditive(f, densePlus, add128, decimalRow("+", value.Decimal.Add)), nil
+	return bindAdditive(f, simd.Add, decimal128.Num.Add, decimalRow("+", value.Decimal.Add)), nil
 }
 
 func bindMinusDecimal(f *frame) (kernel, error) {
-	return bindAdditive(f, denseMinus, sub128, decimalRow("-", value.Decimal.Sub)), nil
+	return bindAdditive(f, simd.Subtract, decimal128.Num.Sub, decimalRow("-", value.Decimal.Sub)), nil
 }
 
 // decimalKinds are the physical forms of both arguments and the result.
@@ -111,7 +112,7 @@ func bindTimesDecimal(f *frame) (kernel, error) {
 	if scaleOf(f.args[0])+scaleOf(f.args[1]) != scaleOf(f.expr.FieldType) || !f.ctx.Enabled(optimization.NarrowDecimals) {
 		return slow, nil
 	}
-	f.words = newNarrowOp(denseTimes, 1, 1)
+	f.words = newNarrowOp(simd.Multiply, 1, 1)
 	ka, kb, kout := decimalKinds(f)
 	switch {
 	case ka == column.Decimal64 && kb == column.Decimal64 && kout == column.Decimal128:
@@ -186,7 +187,7 @@ func (v *vec) word(i int) (int64, bool) {
 	case column.Decimal128:
 		return int64(v.d128[i].LowBits()), small(v.d128[i])
 	default:
-		return narrow64(v.d256[i])
+		return column.CoefInt64(v.d256[i])
 	}
 }
 

@@ -80,7 +80,7 @@ func (f *frame) putPlainInteger(i int, s []byte) bool {
 	}
 	hi, lo := bits.Mul64(n, uint64(pow10(scale)))
 	if f.out.d128[i] = decimal128.New(int64(hi), lo); negative {
-		f.out.d128[i] = sub128(decimal128.Num{}, f.out.d128[i])
+		f.out.d128[i] = f.out.d128[i].Negate()
 	}
 	return true
 }

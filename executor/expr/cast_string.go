@@ -72,9 +72,7 @@ func (f *frame) endCast(i int) error {
 			out.setNull(i)
 			return f.ctx.rejected(packetTooLarge("cast_as_binary", f.ctx.packet()))
 		}
-		for n := len(s); n < limit; n++ {
-			out.data = append(out.data, 0)
-		}
+		out.data = append(out.data, make([]byte, max(limit-len(s), 0))...)
 	}
 	out.end(i)
 	return nil

@@ -2,9 +2,7 @@ package expr
 
 import (
 	"bytes"
-	"math/bits"
 
-	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/decimal256"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -298,10 +296,10 @@ func bindOrderDecimals(a, b *tipb.FieldType) orderFn {
 	case ka == column.Decimal64 && kb == column.Decimal64 && max(sa, sb)-min(sa, sb) <= 18:
 		fa, fb := pow10(max(sb-sa, 0)), pow10(max(sa-sb, 0))
 		return func(x, y *vec, i int) int {
-			return cmp128(mul64(x.int(i), fa), mul64(y.int(i), fb))
+			return mul64(x.int(i), fa).Cmp(mul64(y.int(i), fb))
 		}
 	case ka == column.Decimal128 && kb == column.Decimal128 && sa == sb:
-		return func(x, y *vec, i int) int { return cmp128(x.d128[i&x.mask], y.d128[i&y.mask]) }
+		return func(x, y *vec, i int) int { return x.d128[i&x.mask].Cmp(y.d128[i&y.mask]) }
 	case sa == sb:
 		return func(x, y *vec, i int) int { return cmp256(x.wide(i), y.wide(i)) }
 	case max(sa, sb)-min(sa, sb) > 18:
@@ -313,11 +311,11 @@ func bindOrderDecimals(a, b *tipb.FieldType) orderFn {
 		q, okQ := y.word(i)
 		switch {
 		case okP && okQ: // as values of wide types mostly do
-			return cmp128(mul64(p, fa), mul64(q, fb))
+			return mul64(p, fa).Cmp(mul64(q, fb))
 		case okP && sa < sb && y.kind == column.Decimal128: // only the side that is multiplied has to be a word
-			return cmp128(mul64(p, fa), y.d128[i&y.mask])
+			return mul64(p, fa).Cmp(y.d128[i&y.mask])
 		case okQ && sb < sa && x.kind == column.Decimal128:
-			return cmp128(x.d128[i&x.mask], mul64(q, fb))
+			return x.d128[i&x.mask].Cmp(mul64(q, fb))
 		}
 		return orderDecimals(x, y, i)
 	}
@@ -325,15 +323,7 @@ func bindOrderDecimals(a, b *tipb.FieldType) orderFn {
 
 func orderDecimals(a, b *vec, i int) int { return a.dec(i).Cmp(b.dec(i)) }
 
-func cmp128(a, b decimal128.Num) int {
-	lo, borrow := bits.Sub64(a.LowBits(), b.LowBits(), 0)
-	less := a.HighBits() < b.HighBits() || a.HighBits() == b.HighBits() && borrow != 0
-	if less {
-		return -1
-	}
-	return int(b2i(lo != 0 || a.HighBits() != b.HighBits()))
-}
-
+// cmp256 is faster than decimal256.Num.Cmp, which may compare twice.
 func cmp256(a, b decimal256.Num) int {
 	x, y := a.Array(), b.Array()
 	x[3], y[3] = x[3]^1<<63, y[3]^1<<63
@@ -390,9 +380,4 @@ func bindNullEQ(f *frame) (kernel, error) {
 // collationBinary is MySQL's id of the collation of byte strings.
 const collationBinary = 63
 
-func abs32(x int32) int32 {
-	if x < 0 {
-		return -x
-	}
-	return x
-}
+func abs32(x int32) int32 { return max(x, -x) }

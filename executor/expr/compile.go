@@ -3,7 +3,6 @@ package expr
 import (
 	"encoding/binary"
 	"fmt"
-	"math"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -282,13 +281,3 @@ func newUnary(fn *function, ret *tipb.FieldType, arg node) node {
 }
 
 func decodeInt(b []byte) int64 { return int64(binary.BigEndian.Uint64(b) ^ 1<<63) }
-
-func decodeFloat(b []byte) float64 {
-	u := binary.BigEndian.Uint64(b)
-	if u&(1<<63) != 0 {
-		u &^= 1 << 63
-	} else {
-		u = ^u
-	}
-	return math.Float64frombits(u)
-}

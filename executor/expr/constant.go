@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/value"
 )
 
@@ -133,7 +134,7 @@ func floatConstant(c *constNode, val []byte) error {
 	if len(val) < 8 {
 		return errShort
 	}
-	c.notNull().f64[0] = decodeFloat(val)
+	c.notNull().f64[0] = memcmp.FloatFromBits(binary.BigEndian.Uint64(val))
 	return nil
 }
 
@@ -192,20 +193,11 @@ func decimalConstant(val []byte, ft *tipb.FieldType) (node, error) {
 		return nil, fmt.Errorf("expr: decimal constant: %w", err)
 	}
 	if ft.Decimal < 0 || int(d.Scale) > column.Scale(ft) || !d.FitsIn(column.Precision(ft), column.Scale(ft)) {
-		ft = decimalType(d)
+		ft = &tipb.FieldType{Tp: column.TypeDecimal, Flen: int32(min(d.Precision(), column.MaxPrecision)), Decimal: d.Scale}
 	}
 	c := newConst(ft)
 	if !c.notNull().setDec(0, d) {
 		return nil, fmt.Errorf("expr: decimal constant %s is too large", d)
 	}
 	return c, nil
-}
-
-// decimalType is the narrowest type of d.
-func decimalType(d value.Decimal) *tipb.FieldType {
-	precision := max(int(d.Scale), 1)
-	for precision < column.MaxPrecision && !d.FitsIn(precision, int(d.Scale)) {
-		precision++
-	}
-	return &tipb.FieldType{Tp: column.TypeDecimal, Flen: int32(precision), Decimal: d.Scale}
 }

@@ -97,10 +97,7 @@ func (n *choiceNode) eval(in *input) (*vec, error) {
 	if done, err := n.evalBranchFree(in); done || err != nil {
 		return &n.out, err
 	}
-	n.open, n.taken = resize(n.open, in.len()), resize(n.taken, in.len())
-	for j := range in.len() {
-		n.open[j] = int32(in.at(j))
-	}
+	n.open, n.taken = allRows(in.rowset, resize(n.open, in.len())), resize(n.taken, in.len())
 	n.out.reset(column.KindOf(n.ft), in.n)
 	n.choice = n.choice[:0]
 	if n.out.kind == column.Bytes {

@@ -2,7 +2,6 @@ package expr
 
 import (
 	"math"
-	"math/big"
 	"math/bits"
 
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
@@ -31,22 +30,8 @@ func mul64(a, b int64) decimal128.Num {
 	return decimal128.New(int64(hi), lo)
 }
 
-func add128(a, b decimal128.Num) decimal128.Num {
-	lo, carry := bits.Add64(a.LowBits(), b.LowBits(), 0)
-	return decimal128.New(a.HighBits()+b.HighBits()+int64(carry), lo)
-}
-
-func sub128(a, b decimal128.Num) decimal128.Num {
-	lo, borrow := bits.Sub64(a.LowBits(), b.LowBits(), 0)
-	return decimal128.New(a.HighBits()-b.HighBits()-int64(borrow), lo)
-}
-
 // small reports whether x survives in one word.
 func small(x decimal128.Num) bool { return x.HighBits() == int64(x.LowBits())>>63 }
-
-func negative256(a decimal256.Num) bool { return int64(a.Array()[3]) < 0 }
-
-func isZero256(a decimal256.Num) bool { return a.Array() == [4]uint64{} }
 
 // divide is a / b at the given scale. b is not zero.
 func divide(a, b value.Decimal, scale int) (value.Decimal, error) {
@@ -59,8 +44,8 @@ func divide(a, b value.Decimal, scale int) (value.Decimal, error) {
 // divideSmall divides where operands and quotient are single words.
 func divideSmall(a, b value.Decimal, scale int) (_ value.Decimal, ok bool) {
 	q, ok := newQuotient(int(a.Scale), int(b.Scale), scale)
-	x, okX := narrow64(a.Coef)
-	y, okY := narrow64(b.Coef)
+	x, okX := column.CoefInt64(a.Coef)
+	y, okY := column.CoefInt64(b.Coef)
 	if !ok || !okX || !okY {
 		return value.Decimal{}, false
 	}
@@ -116,28 +101,12 @@ func (q quotient) ofLong(x, y int64) decimal128.Num {
 	low, rest := bits.Div64(hi, lo, den)
 	z := decimal128.New(int64(high), low)
 	if rest >= den-rest && !q.cut {
-		z = add128(z, decimal128.FromI64(1))
+		z = z.Add(decimal128.FromU64(1))
 	}
 	if (x < 0) != (y < 0) {
-		return sub128(decimal128.Num{}, z)
+		return z.Negate()
 	}
 	return z
 }
 
-func absWord(x int64) uint64 {
-	if x < 0 {
-		return -uint64(x)
-	}
-	return uint64(x)
-}
-
-func scaledBig(d value.Decimal, scale int32) *big.Int {
-	x := d.Coef.BigInt()
-	if scale > d.Scale {
-		x.Mul(x, pow10Big(int(scale-d.Scale)))
-	}
-	return x
-}
-
-// pow10Big is 10^k.
-func pow10Big(k int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(k)), nil) }
+func absWord(x int64) uint64 { return uint64(max(x, -x)) }

@@ -3,6 +3,7 @@ package expr
 import (
 	"slices"
 
+	"github.com/apache/arrow/go/v17/arrow/decimal256"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -201,7 +202,7 @@ func truthAt(v *vec, i int) bool {
 	case column.Bytes:
 		return len(v.str(i)) > 0 && truthOfText(v.str(i))
 	case column.Decimal128, column.Decimal256:
-		return !isZero256(v.wide(i))
+		return v.wide(i) != decimal256.Num{}
 	default:
 		return v.int(i) != 0
 	}

@@ -160,10 +160,10 @@ func appendDecimal(b *column.Builder, text string) error {
 	d = d.Rescale(column.Scale(b.Type))
 	switch b.Kind {
 	case column.Decimal64:
-		x, _ := narrow64(d.Coef)
+		x, _ := column.CoefInt64(d.Coef)
 		b.AppendInt64(x)
 	case column.Decimal128:
-		x, _ := narrow128(d.Coef)
+		x, _ := column.Coef128(d.Coef)
 		b.AppendDecimal128(x)
 	default:
 		b.AppendDecimal256(d.Coef)

@@ -282,7 +282,7 @@ func memberDecimals(x *tipb.FieldType, consts []*constNode) members {
 		if !exact {
 			continue
 		}
-		if w, ok := narrow64(coef); ok {
+		if w, ok := column.CoefInt64(coef); ok {
 			words = append(words, w)
 		}
 		set[coef] = struct{}{}

@@ -290,12 +290,9 @@ func convRead(s []byte, base int, signed bool) (_ uint64, valid bool) {
 	if k == 0 {
 		return 0, false
 	}
-	n, err := strconv.ParseUint(string(s[:k]), base, 64)
-	if err != nil {
-		n = math.MaxUint64
-		if neg && !signed {
-			n = 0
-		}
+	n, err := strconv.ParseUint(string(s[:k]), base, 64) // math.MaxUint64 on overflow
+	if err != nil && neg && !signed {
+		n = 0
 	}
 	valid = err == nil
 	if bound := math.MaxInt64 + uint64(b2i(neg)); signed && n > bound {
@@ -341,8 +338,7 @@ func bindRandSequence(*frame) (kernel, error) {
 	var r *seededRandom
 	return eachRow(func(f *frame, i int) error {
 		if r == nil {
-			start := newSeededRandom(f.seedAt(i))
-			r = &start
+			r = new(newSeededRandom(f.seedAt(i)))
 		}
 		return f.real(i, r.next())
 	}), nil

@@ -74,7 +74,7 @@ func (o *narrowOp) run(args []*vec, rows rowset) (ok bool) {
 	}
 	if o.dense == nil {
 		copy(result, words[0])
-	} else if o.dense(words[0], words[1], result) != 0 {
+	} else if o.dense(result, words[0], words[1]) {
 		return false
 	}
 	for i, r := range few {
@@ -195,13 +195,14 @@ func bindAbsDecimal(f *frame) (kernel, error) {
 	return eachRow(absDecimalRow), nil
 }
 
-func denseAbs(a, _, out []int64) (overflows uint64) {
+func denseAbs(out, a, _ []int64) (overflow bool) {
+	signs := int64(0)
 	out = out[:len(a)]
 	for i, x := range a {
 		out[i] = max(x, -x)
-		overflows |= uint64(out[i]) >> 63
+		signs |= out[i]
 	}
-	return overflows
+	return signs < 0
 }
 
 // bindNarrow adds a narrow form to a comparison of decimals that differ in scale or have more than 64 bits.
@@ -212,8 +213,8 @@ func (c *compareNode) bindNarrow() {
 		!c.ctx.Enabled(optimization.NarrowDecimals) {
 		return
 	}
-	c.words = newNarrowOp(func(x, y, out []int64) uint64 {
+	c.words = newNarrowOp(func(out, x, y []int64) (overflow bool) {
 		denseCompareInts(c.op, 1<<63, x, y, out)
-		return 0
+		return false
 	}, pow10(scale-scaleOf(a)), pow10(scale-scaleOf(b)))
 }

@@ -251,25 +251,13 @@ func (c *callNode) unite(rows rowset) (_ rowset, none bool) {
 	if first || c.fn.total {
 		return rows, false
 	}
-	c.live = liveRows(c.live[:0], rows, c.res.valid)
+	c.live = dropNulls(c.res.valid, allRows(rows, resize(c.live, rows.len())))
 	return rowset{sel: c.live, n: rows.n}, false
 }
 
 func (c *callNode) allNull(n int) {
 	c.res.allValid(n)
 	clear(c.res.valid)
-}
-
-// liveRows appends the rows whose bit in valid is set.
-func liveRows(dst []int32, rows rowset, valid []byte) []int32 {
-	dst = resize(dst, rows.len())
-	k := 0
-	for j := range rows.len() {
-		i := rows.at(j)
-		dst[k] = int32(i)
-		k += int(valid[i>>3] >> (i & 7) & 1)
-	}
-	return dst[:k]
 }
 
 // maxBatchBytes bounds the bytes of one string column: its offsets are 32 bits wide, and a query's memory is not endless.

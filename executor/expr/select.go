@@ -3,7 +3,6 @@ package expr
 import (
 	"bytes"
 	"math"
-	"math/big"
 
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/apache/arrow/go/v17/arrow/decimal256"
@@ -146,7 +145,7 @@ func (r *rangeNode) place(con *constNode) (at placement, exact, below, ok bool) 
 	case evalType(con.ft) != etDecimal:
 	case !r.signed:
 		x, exact := floorAt(con.out.dec(0), 0)
-		below = negative256(x)
+		below = x.Sign() < 0
 		return placement{word: int64(x.Array()[0]), above: !below && x.BigInt().BitLen() > 64}, exact, below, true
 	case evalType(r.ft) == etInt:
 		return placeDecimal(con, 0)
@@ -170,28 +169,25 @@ func (r *rangeNode) place(con *constNode) (at placement, exact, below, ok bool) 
 // placeDecimal scales a decimal constant to the column's scale, rounding towards minus infinity.
 func placeDecimal(con *constNode, scale int) (at placement, exact, below, ok bool) {
 	x, exact := floorAt(con.out.dec(0), scale)
-	word, fits := narrow64(x)
-	at = placement{word: word, above: !fits && !negative256(x)}
-	return at, exact, !fits && negative256(x), true
+	word, fits := column.CoefInt64(x)
+	at = placement{word: word, above: !fits && x.Sign() >= 0}
+	return at, exact, !fits && x.Sign() < 0, true
 }
 
-// floorAt is the greatest coefficient at scale that is not above d.
+// floorAt is the greatest coefficient at scale that is not above d. One that exceeds 256 bits saturates, beyond every column.
 func floorAt(d value.Decimal, scale int) (_ decimal256.Num, exact bool) {
 	if int(d.Scale) <= scale {
-		x := scaledBig(d, int32(scale))
-		if x.BitLen() > 250 { // beyond every column; only its sign counts
-			return value.Pow10Decimal256(75).Mul(decimal256.FromI64(int64(x.Sign()))), true
-		}
-		return decimal256.FromBigInt(x), true
+		return d.Rescale(scale).Coef, true
 	}
-	q, rem := new(big.Int).DivMod(d.Coef.BigInt(), pow10Big(int(d.Scale)-scale), new(big.Int))
-	return decimal256.FromBigInt(q), rem.Sign() == 0
+	d.Scale -= int32(scale)
+	floor := d.Floor()
+	return floor.Coef, floor.Cmp(d) == 0
 }
 
 // exactAt is a decimal constant at scale in 128 bits, if it is exactly that.
 func exactAt(con *constNode, scale int) (decimal128.Num, bool) {
 	x, exact := floorAt(con.out.dec(0), scale)
-	n, fits := narrow128(x)
+	n, fits := column.Coef128(x)
 	return n, exact && fits
 }
 
@@ -319,7 +315,7 @@ func select128(col *columnNode, y decimal128.Num, op compareOp) selectFn {
 		for j := range in.len() {
 			i := in.at(j)
 			dst[k] = int32(i)
-			k += int(op.holds(int64(cmp128(v.d128[i], y))))
+			k += int(op.holds(int64(v.d128[i].Cmp(y))))
 		}
 		return dropNulls(v.valid, dst[:k]), nil
 	}
@@ -400,12 +396,7 @@ func testString(c value.Collator, y []byte, op compareOp) stringTest {
 	}
 }
 
-func trimPadding(s []byte) []byte {
-	for len(s) > 0 && s[len(s)-1] == ' ' {
-		s = s[:len(s)-1]
-	}
-	return s
-}
+func trimPadding(s []byte) []byte { return value.TrimSpaces(s) }
 
 // selectByTest selects the rows of a string column that pass a test.
 //

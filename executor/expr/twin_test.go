@@ -80,7 +80,7 @@ func numberColumn(r *rapid.T, typ *tipb.FieldType, label string, rows int) []str
 		if typ.Tp == column.TypeDecimal {
 			scale = int(typ.Decimal)
 		}
-		return new(big.Rat).SetFrac(n, pow10Big(scale)).FloatString(scale)
+		return new(big.Rat).SetFrac(n, value.Pow10Decimal256(scale).BigInt()).FloatString(scale)
 	}), rows, rows).Draw(r, label)
 }
 

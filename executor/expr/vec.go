@@ -1,8 +1,6 @@
 package expr
 
 import (
-	"math/bits"
-
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/bitutil"
@@ -45,7 +43,7 @@ func (v *vec) read(a arrow.Array, k column.Kind) bool {
 		v.i64 = a.Int64Values()
 		return k == column.Int64 || k == column.Decimal64
 	case *array.Uint64:
-		v.i64 = asInt64s(a.Uint64Values())
+		v.i64 = arrow.GetData[int64](arrow.GetBytes(a.Uint64Values()))
 		return k == column.Uint64
 	case *array.Float64:
 		v.f64 = a.Float64Values()
@@ -62,10 +60,6 @@ func (v *vec) read(a arrow.Array, k column.Kind) bool {
 	default:
 		return false
 	}
-}
-
-func asInt64s(u []uint64) []int64 {
-	return arrow.Int64Traits.CastFromBytes(arrow.Uint64Traits.CastToBytes(u))
 }
 
 // reset makes v an empty result with room for n rows and without NULLs. What its cells hold is undefined.
@@ -229,19 +223,6 @@ func widen128(x decimal128.Num) decimal256.Num {
 	return decimal256.New(s, s, uint64(x.HighBits()), x.LowBits())
 }
 
-// narrow64 and narrow128 report whether the value survives in fewer bits.
-func narrow64(x decimal256.Num) (int64, bool) {
-	w := x.Array()
-	s := uint64(int64(w[0]) >> 63)
-	return int64(w[0]), w[1] == s && w[2] == s && w[3] == s
-}
-
-func narrow128(x decimal256.Num) (decimal128.Num, bool) {
-	w := x.Array()
-	s := uint64(int64(w[1]) >> 63)
-	return decimal128.New(int64(w[1]), w[0]), w[2] == s && w[3] == s
-}
-
 // setDec stores d, rounded to v's scale, and reports whether it fits.
 func (v *vec) setDec(i int, d value.Decimal) bool {
 	if int(d.Scale) != v.scale {
@@ -257,9 +238,9 @@ func (v *vec) setDec(i int, d value.Decimal) bool {
 func (v *vec) setWide(i int, x decimal256.Num) (ok bool) {
 	switch v.kind {
 	case column.Decimal64:
-		v.i64[i], ok = narrow64(x)
+		v.i64[i], ok = column.CoefInt64(x)
 	case column.Decimal128:
-		v.d128[i], ok = narrow128(x)
+		v.d128[i], ok = column.Coef128(x)
 	default:
 		v.d256[i], ok = x, fits65(x)
 	}
@@ -338,7 +319,7 @@ func copyCells[T any](dst, src []T, rows []int32, mask int) {
 func (v *vec) array(n int, row *column.RowView) arrow.Array {
 	nulls := 0
 	if v.valid != nil {
-		nulls = n - popcount(v.valid, n)
+		nulls = n - bitutil.CountSetBits(v.valid, 0, n)
 	}
 	var data []byte
 	switch v.kind {
@@ -360,15 +341,4 @@ func (v *vec) array(n int, row *column.RowView) arrow.Array {
 		return row.Array(v.kind, data, nil)
 	}
 	return column.Primitive(v.kind, n, data, v.valid, nulls)
-}
-
-func popcount(bitmap []byte, n int) int {
-	count := 0
-	for _, b := range bitmap[:n/8] {
-		count += bits.OnesCount8(b)
-	}
-	if n%8 != 0 {
-		count += bits.OnesCount8(bitmap[n/8] & (1<<(n%8) - 1))
-	}
-	return count
 }
