@@ -1,6 +1,8 @@
 package expr
 
 import (
+	"slices"
+
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/optimization"
 )
@@ -13,18 +15,8 @@ func (n *choiceNode) isBranchFree() bool {
 		len(n.branches) == 2 && (n.branches[1].when != nil || n.branches[1].notNull) {
 		return false
 	}
-	for _, b := range n.branches {
-		switch b.value.(type) {
-		case *columnNode, *constNode:
-		default:
-			return false
-		}
-	}
-	switch column.KindOf(n.ft) {
-	case column.Int64, column.Uint64, column.Decimal64:
-		return true
-	}
-	return false
+	isComputed := func(b branch) bool { return varies(b.value) && !isColumn(b.value) }
+	return isWord(column.KindOf(n.ft)) && !slices.ContainsFunc(n.branches, isComputed)
 }
 
 // evalBranchFree is the branch-free form of eval. It requires a batch without a selection, and values that have the result's scale

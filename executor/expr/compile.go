@@ -3,6 +3,7 @@ package expr
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -153,13 +154,8 @@ const foldedBytesMax = 64 << 10
 
 // fold replaces a call of constants by its value, unless evaluation fails or warns: that belongs to the rows.
 func (s *callSite) fold(n node) node {
-	if s.fn.volatile || s.expr == s.unfolded {
+	if s.fn.volatile || s.expr == s.unfolded || slices.ContainsFunc(s.args, varies) {
 		return n
-	}
-	for _, a := range s.args {
-		if _, ok := a.(*constNode); !ok {
-			return n
-		}
 	}
 	kept := s.ctx.Warnings
 	s.ctx.Warnings = &Warnings{}

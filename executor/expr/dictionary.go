@@ -177,17 +177,3 @@ func (e *dictionaryNode) gather(results *vec, c *column.Coded, rows rowset) {
 	}
 	out.finish(rows.n)
 }
-
-// copyEntry sets row i to a row of results, which has the same kind: strings or 64-bit values.
-func (v *vec) copyEntry(i int, results *vec, entry int) {
-	switch {
-	case results.null(entry):
-		v.setNull(i)
-	case v.kind == column.Bytes:
-		v.setStr(i, results.str(entry))
-	case v.kind == column.Float64:
-		v.f64[i] = results.real(entry)
-	default:
-		v.i64[i] = results.int(entry)
-	}
-}

@@ -179,7 +179,7 @@ func (c *condition) rows(in *input, dst []int32) ([]int32, error) {
 
 // selectTrue lists the rows where a value is neither NULL nor 0.
 func selectTrue(v *vec, rows rowset, dst []int32) []int32 {
-	if v.isInt() {
+	if !v.isConst() && isWord(v.kind) {
 		return dropNulls(v.valid, simd.SelectRange(dst, batchValues(v.i64, rows), rows.sel, 0, 0, true))
 	}
 	k := 0

@@ -48,16 +48,12 @@ const (
 // row by row or take a time, and not handle NULL arguments itself. Exactly one argument must be non-constant, and be a number
 // or time. The result must be a 64-bit value or a string.
 func (c *callNode) memoized() kernel {
-	is64Bit := func(k column.Kind) bool {
-		return k == column.Int64 || k == column.Uint64 || k == column.Decimal64 || k == column.Float64
-	}
-	varies := func(n node) bool { _, isConst := n.(*constNode); return !isConst }
 	arg := slices.IndexFunc(c.nums, varies)
 	switch fn := c.fn; {
 	case !c.ctx.Enabled(optimization.Memoization):
 	case fn.volatile || fn.total || fn.cheap || fn.nulls || fn.row == nil && etype(fn.spec[0]) != etTime:
 	case arg < 0 || slices.ContainsFunc(c.nums[arg+1:], varies):
-	case column.KindOf(c.args[arg]) != column.Bytes && (is64Bit(c.kind) || c.kind == column.Bytes):
+	case column.KindOf(c.args[arg]) != column.Bytes && c.kind != column.Decimal128 && c.kind != column.Decimal256:
 		return (&memo{run: c.run, arg: arg, factor: memoFirstFactor, credit: memoMissCost * memoSlots}).eval
 	}
 	return c.run

@@ -164,27 +164,10 @@ func (c *callNode) evalNarrow(in *input) (v *vec, ok bool, err error) {
 	}
 	o.usage.Record(optimization.NarrowDecimals)
 	o.out.scale = c.res.scale
-	o.out.valid = c.a[0].valid
-	if len(c.a) > 1 {
-		o.mergeValidity(c.a[0].valid, c.a[1].valid)
+	for _, arg := range c.a { // constants are never NULL here
+		o.out.copyNulls(arg, in.n)
 	}
 	return &o.out, true, nil
-}
-
-// mergeValidity makes the result NULL where an argument is NULL. Constant arguments are never NULL here.
-func (o *narrowOp) mergeValidity(a, b []byte) {
-	switch {
-	case a == nil:
-		o.out.valid = b
-	case b == nil:
-		o.out.valid = a
-	default:
-		o.out.bits = append(o.out.bits[:0], a[:min(len(a), len(b))]...)
-		for i := range o.out.bits {
-			o.out.bits[i] &= b[i]
-		}
-		o.out.valid = o.out.bits
-	}
 }
 
 // bindAbsDecimal adds a narrow form to ABS.

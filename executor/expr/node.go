@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/bitutil"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -229,35 +228,19 @@ func (c *callNode) eval(in *input) (*vec, error) {
 // unite makes the result NULL wherever an argument is, and returns the rows that are left to compute. none tells that
 // an argument is the constant NULL.
 func (c *callNode) unite(rows rowset) (_ rowset, none bool) {
-	first := true
 	for _, v := range c.a {
-		switch {
-		case v.valid == nil:
-		case v.isConst():
-			if v.null(0) {
-				c.allNull(rows.n)
-				return rows, true
-			}
-		case first:
-			size := int(bitutil.BytesForBits(int64(rows.n)))
-			c.res.bits = append(c.res.bits[:0], v.valid[:size]...)
-			c.res.valid, first = c.res.bits, false
-		default:
-			for i := range c.res.valid {
-				c.res.valid[i] &= v.valid[i]
-			}
+		if v.isConst() && v.null(0) {
+			c.res.allValid(rows.n)
+			clear(c.res.valid)
+			return rows, true
 		}
+		c.res.copyNulls(v, rows.n)
 	}
-	if first || c.fn.total {
+	if c.res.valid == nil || c.fn.total {
 		return rows, false
 	}
 	c.live = dropNulls(c.res.valid, allRows(rows, resize(c.live, rows.len())))
 	return rowset{sel: c.live, n: rows.n}, false
-}
-
-func (c *callNode) allNull(n int) {
-	c.res.allValid(n)
-	clear(c.res.valid)
 }
 
 // maxBatchBytes bounds the bytes of one string column: its offsets are 32 bits wide, and a query's memory is not endless.
@@ -363,9 +346,6 @@ func (p *program) EvalEncoded(b column.Batch) (arrow.Array, error) {
 			return c, err
 		}
 	case *callNode:
-		if root.words == nil {
-			break
-		}
 		v, ok, err := root.evalNarrow(&p.in)
 		if err != nil {
 			return nil, err

@@ -25,6 +25,12 @@ func isColumn(n node) bool {
 	return ok
 }
 
+// varies reports whether n is not a constant.
+func varies(n node) bool {
+	_, ok := n.(*constNode)
+	return !ok
+}
+
 func (t *nullTest) typ() *tipb.FieldType { return t.ft }
 
 // negate inverts the test and sets its result type to ft.

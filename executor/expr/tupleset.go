@@ -110,14 +110,10 @@ func newTupleSet(or *logicNode, ctx *Context) *tupleSet {
 
 // comparesWithNull reports whether n is the constant NULL, or a comparison of a column with it.
 func comparesWithNull(n node) bool {
-	isNull := func(n node) bool {
-		c, ok := n.(*constNode)
-		return ok && c.out.null(0)
-	}
 	if c, ok := n.(*compareNode); ok {
-		return isColumn(c.nums[0]) && isNull(c.nums[1]) || isNull(c.nums[0]) && isColumn(c.nums[1])
+		return isColumn(c.nums[0]) && isNullConst(c.nums[1]) || isNullConst(c.nums[0]) && isColumn(c.nums[1])
 	}
-	return isNull(n)
+	return isNullConst(n)
 }
 
 // splitLogic appends the operands of a chain of ANDs or ORs to dst.

@@ -118,6 +118,20 @@ func (v *vec) allValid(n int) {
 	v.valid = v.bits
 }
 
+// copyNulls makes a result of n rows NULL wherever src is. src must not be the constant NULL.
+func (v *vec) copyNulls(src *vec, n int) {
+	switch {
+	case src.valid == nil:
+	case v.valid == nil:
+		v.bits = append(v.bits[:0], src.valid[:bitutil.BytesForBits(int64(n))]...)
+		v.valid = v.bits
+	default:
+		for i := range v.valid {
+			v.valid[i] &= src.valid[i]
+		}
+	}
+}
+
 // rows is the number of rows that a result was reset for.
 func (v *vec) rows() int {
 	switch v.kind {
@@ -134,20 +148,25 @@ func (v *vec) rows() int {
 	}
 }
 
+// cells returns the memory of the first n rows. It is not for strings.
+func (v *vec) cells(n int) []byte {
+	switch v.kind {
+	case column.Float64:
+		return arrow.GetBytes(v.f64[:n])
+	case column.Decimal128:
+		return arrow.GetBytes(v.d128[:n])
+	case column.Decimal256:
+		return arrow.GetBytes(v.d256[:n])
+	default:
+		return arrow.GetBytes(v.i64[:n])
+	}
+}
+
 // clear makes all n rows of a result NULL, with zeros in their places. It is not for strings.
 func (v *vec) clear(n int) {
 	v.allValid(n)
 	clear(v.valid)
-	switch v.kind {
-	case column.Float64:
-		clear(v.f64)
-	case column.Decimal128:
-		clear(v.d128)
-	case column.Decimal256:
-		clear(v.d256)
-	default:
-		clear(v.i64)
-	}
+	clear(v.cells(n))
 }
 
 // setNull makes row i of a result NULL, with a zero in its place.
@@ -177,9 +196,9 @@ func (v *vec) null(i int) bool {
 
 func (v *vec) isConst() bool { return v.mask == 0 }
 
-// isInt reports whether v is a column, not a constant, of words.
-func (v *vec) isInt() bool {
-	return !v.isConst() && (v.kind == column.Int64 || v.kind == column.Uint64 || v.kind == column.Decimal64)
+// isWord reports whether the values of a kind lie in vec.i64.
+func isWord(k column.Kind) bool {
+	return k == column.Int64 || k == column.Uint64 || k == column.Decimal64
 }
 
 func (v *vec) int(i int) int64          { return v.i64[i&v.mask] }
@@ -261,25 +280,26 @@ func b2i(b bool) int64 {
 	return 0
 }
 
-// copyRow makes row i of the result v what row i of src is. Kinds are equal, but integers may differ in sign and
+// copyEntry makes row i of the result v what row from of src is. Kinds are equal, but integers may differ in sign and
 // decimals in kind and scale; ok is false if the value does not fit.
-func (v *vec) copyRow(i int, src *vec) (ok bool) {
-	if src.null(i) {
+func (v *vec) copyEntry(i int, src *vec, from int) (ok bool) {
+	switch {
+	case src.null(from):
 		v.setNull(i)
-		return true
-	}
-	switch v.kind {
-	case column.Int64, column.Uint64:
-		v.i64[i] = src.int(i)
-	case column.Float64:
-		v.f64[i] = src.real(i)
-	case column.Bytes:
-		v.setStr(i, src.str(i))
+	case v.kind == column.Bytes:
+		v.setStr(i, src.str(from))
+	case v.kind == column.Float64:
+		v.f64[i] = src.real(from)
+	case isWord(v.kind) && (v.kind != column.Decimal64 || src.kind == v.kind && src.scale == v.scale):
+		v.i64[i] = src.int(from)
 	default:
-		return v.setDec(i, src.dec(i))
+		return v.setDec(i, src.dec(from))
 	}
 	return true
 }
+
+// copyRow is copyEntry from the same row.
+func (v *vec) copyRow(i int, src *vec) (ok bool) { return v.copyEntry(i, src, i) }
 
 // copyRows is copyRow for many rows of a kind other than Bytes; a value that does not fit is an error.
 func (v *vec) copyRows(rows []int32, src *vec) error {
@@ -321,24 +341,14 @@ func (v *vec) array(n int, row *column.RowView) arrow.Array {
 	if v.valid != nil {
 		nulls = n - bitutil.CountSetBits(v.valid, 0, n)
 	}
-	var data []byte
-	switch v.kind {
-	case column.Float64:
-		data = arrow.Float64Traits.CastToBytes(v.f64[:n])
-	case column.Decimal128:
-		data = arrow.Decimal128Traits.CastToBytes(v.d128[:n])
-	case column.Decimal256:
-		data = arrow.Decimal256Traits.CastToBytes(v.d256[:n])
-	case column.Bytes:
-		if n == 1 && nulls == 0 {
-			return row.Array(v.kind, v.data, v.offs[:2])
-		}
+	switch oneValue := n == 1 && nulls == 0; {
+	case v.kind == column.Bytes && oneValue:
+		return row.Array(v.kind, v.data, v.offs[:2])
+	case v.kind == column.Bytes:
 		return column.Binary(n, v.offs[:n+1], v.data, v.valid, nulls)
+	case oneValue:
+		return row.Array(v.kind, v.cells(n), nil)
 	default:
-		data = arrow.Int64Traits.CastToBytes(v.i64[:n])
+		return column.Primitive(v.kind, n, v.cells(n), v.valid, nulls)
 	}
-	if n == 1 && nulls == 0 {
-		return row.Array(v.kind, data, nil)
-	}
-	return column.Primitive(v.kind, n, data, v.valid, nulls)
 }

@@ -75,7 +75,7 @@ func (w *wasmNode) eval(in *input) (*vec, error) {
 	}
 	w.out.reset(w.packed.kind, in.n)
 	for k, row := range in.sel {
-		w.out.moveRow(int(row), &w.packed, k)
+		w.out.copyEntry(int(row), &w.packed, k)
 	}
 	w.out.finish(in.n)
 	return &w.out, nil
@@ -90,24 +90,8 @@ func (v *vec) gather(src *vec, rows rowset) error {
 	v.reset(src.kind, n)
 	v.scale = src.scale
 	for k := range n {
-		v.moveRow(k, src, rows.at(k))
+		v.copyEntry(k, src, rows.at(k))
 	}
 	v.finish(n)
 	return nil
-}
-
-// moveRow sets row to of v to row from of src, which has the same kind and scale.
-func (v *vec) moveRow(to int, src *vec, from int) {
-	switch {
-	case src.null(from):
-		v.setNull(to)
-	case v.kind == column.Bytes:
-		v.setStr(to, src.str(from))
-	case v.kind == column.Float64:
-		v.f64[to] = src.real(from)
-	case v.kind == column.Decimal128 || v.kind == column.Decimal256:
-		v.setWide(to, src.wide(from))
-	default:
-		v.i64[to] = src.int(from)
-	}
 }
