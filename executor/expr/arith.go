@@ -1,9 +1,9 @@
 package expr
 
 import (
-	"math"
-	"math/bits"
+	"slices"
 
+	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -13,69 +13,64 @@ import (
 // arithFunctions has + - * / DIV and %. The signatures that name the signs of their arguments do what the plain ones do:
 // signs are read from the arguments.
 func arithFunctions() functions {
-	out := functions{
-		tipb.ScalarFuncSig_PlusReal:         {spec: "rr:r", bind: bindReal('+', realRow("+", func(a, b float64) float64 { return a + b }))},
-		tipb.ScalarFuncSig_MinusReal:        {spec: "rr:r", bind: bindReal('-', realRow("-", func(a, b float64) float64 { return a - b }))},
-		tipb.ScalarFuncSig_MultiplyReal:     {spec: "rr:r", bind: bindReal('*', realRow("*", func(a, b float64) float64 { return a * b }))},
-		tipb.ScalarFuncSig_DivideReal:       {spec: "rr:r", bind: bindReal('/', divideReal)},
-		tipb.ScalarFuncSig_ModReal:          {spec: "rr:r", row: modReal},
-		tipb.ScalarFuncSig_PlusDecimal:      {spec: "dd:d", bind: bindPlusDecimal},
-		tipb.ScalarFuncSig_MinusDecimal:     {spec: "dd:d", bind: bindMinusDecimal},
-		tipb.ScalarFuncSig_MultiplyDecimal:  {spec: "dd:d", bind: bindTimesDecimal},
-		tipb.ScalarFuncSig_DivideDecimal:    {spec: "dd:d", bind: bindDivideDecimal},
-		tipb.ScalarFuncSig_ModDecimal:       {spec: "dd:d", row: modDecimal},
-		tipb.ScalarFuncSig_IntDivideInt:     {spec: "ii:i", bind: bindDivideInts(divideInt, false)},
-		tipb.ScalarFuncSig_IntDivideDecimal: {spec: "dd:i", row: intDivideDecimal},
-	}
 	plus := function{spec: "ii:i", bind: bindInts(plusInt, simd.Add)}
 	minus := function{spec: "ii:i", bind: bindInts(minusInt, simd.Subtract)}
-	for sig := tipb.ScalarFuncSig_PlusIntUnsignedUnsigned; sig <= tipb.ScalarFuncSig_PlusIntSignedSigned; sig++ {
-		out[sig] = plus
-	}
-	for sig := tipb.ScalarFuncSig_MinusIntUnsignedUnsigned; sig <= tipb.ScalarFuncSig_MinusIntForcedSignedUnsigned; sig++ {
-		out[sig] = minus
-	}
-	for sig := tipb.ScalarFuncSig_ModIntUnsignedUnsigned; sig <= tipb.ScalarFuncSig_ModIntSignedSigned; sig++ {
-		out[sig] = function{spec: "ii:i", bind: bindDivideInts(modInt, true)}
-	}
-	for sig := tipb.ScalarFuncSig_IntDivideIntUnsignedUnsigned; sig <= tipb.ScalarFuncSig_IntDivideIntSignedUnsigned; sig++ {
-		out[sig] = function{spec: "ii:i", bind: bindDivideInts(divideInt, false)}
-	}
-	out[tipb.ScalarFuncSig_PlusInt], out[tipb.ScalarFuncSig_MinusInt] = plus, minus
 	times := function{spec: "ii:i", bind: bindInts(timesInt, simd.Multiply)}
-	out[tipb.ScalarFuncSig_MultiplyInt], out[tipb.ScalarFuncSig_MultiplyIntUnsigned] = times, times
-	out[tipb.ScalarFuncSig_ModInt] = function{spec: "ii:i", bind: bindDivideInts(modInt, true)}
+	div := function{spec: "ii:i", bind: bindDivideInts(divideInt, false)}
+	mod := function{spec: "ii:i", bind: bindDivideInts(modInt, true)}
+	out := functions{
+		tipb.ScalarFuncSig_PlusInt:             plus,
+		tipb.ScalarFuncSig_MinusInt:            minus,
+		tipb.ScalarFuncSig_MultiplyInt:         times,
+		tipb.ScalarFuncSig_MultiplyIntUnsigned: times,
+		tipb.ScalarFuncSig_IntDivideInt:        div,
+		tipb.ScalarFuncSig_ModInt:              mod,
+		tipb.ScalarFuncSig_PlusReal:            {spec: "rr:r", bind: bindReal('+')},
+		tipb.ScalarFuncSig_MinusReal:           {spec: "rr:r", bind: bindReal('-')},
+		tipb.ScalarFuncSig_MultiplyReal:        {spec: "rr:r", bind: bindReal('*')},
+		tipb.ScalarFuncSig_DivideReal:          {spec: "rr:r", bind: bindReal('/')},
+		tipb.ScalarFuncSig_ModReal:             {spec: "rr:r", row: modReal},
+		tipb.ScalarFuncSig_PlusDecimal:         {spec: "dd:d", bind: bindPlusDecimal},
+		tipb.ScalarFuncSig_MinusDecimal:        {spec: "dd:d", bind: bindMinusDecimal},
+		tipb.ScalarFuncSig_MultiplyDecimal:     {spec: "dd:d", bind: bindTimesDecimal},
+		tipb.ScalarFuncSig_DivideDecimal:       {spec: "dd:d", bind: bindDivideDecimal},
+		tipb.ScalarFuncSig_ModDecimal:          {spec: "dd:d", row: modDecimal},
+		tipb.ScalarFuncSig_IntDivideDecimal:    {spec: "dd:i", row: intDivideDecimal},
+	}
+	addRange := func(fn function, first, last tipb.ScalarFuncSig) {
+		for sig := first; sig <= last; sig++ {
+			out[sig] = fn
+		}
+	}
+	addRange(plus, tipb.ScalarFuncSig_PlusIntUnsignedUnsigned, tipb.ScalarFuncSig_PlusIntSignedSigned)
+	addRange(minus, tipb.ScalarFuncSig_MinusIntUnsignedUnsigned, tipb.ScalarFuncSig_MinusIntForcedSignedUnsigned)
+	addRange(div, tipb.ScalarFuncSig_IntDivideIntUnsignedUnsigned, tipb.ScalarFuncSig_IntDivideIntSignedUnsigned)
+	addRange(mod, tipb.ScalarFuncSig_ModIntUnsignedUnsigned, tipb.ScalarFuncSig_ModIntSignedSigned)
 	return out
 }
 
-// wideInt is an integer of 65 bits and sign: what a signed or unsigned word can hold.
-type wideInt struct {
-	neg bool
-	abs uint64
-}
-
-func (v *vec) wideInt(i int) wideInt {
+// int128 is the signed or unsigned integer at row i in 128 bits.
+func (v *vec) int128(i int) decimal128.Num {
 	x := v.int(i)
-	if v.negInt(i) {
-		return wideInt{neg: true, abs: -uint64(x)}
-	}
-	return wideInt{abs: uint64(x)}
+	return decimal128.New(x>>63&-b2i(v.kind != column.Uint64), uint64(x))
 }
 
-// putInt stores an integer result if the result's kind can hold it; carry tells that it has more than 64 bits.
-func (f *frame) putInt(i int, x wideInt, carry bool) (ok bool) {
-	unsigned := f.out.kind == column.Uint64
-	switch {
-	case carry:
-		return false
-	case x.neg && x.abs != 0:
-		ok = !unsigned && x.abs <= 1<<63
-		f.out.i64[i] = -int64(x.abs)
-	default:
-		ok = unsigned || x.abs <= math.MaxInt64
-		f.out.i64[i] = int64(x.abs)
+// magnitude splits the signed or unsigned integer at row i into its absolute value and its sign.
+func (v *vec) magnitude(i int) (abs uint64, negative bool) {
+	x := v.int(i)
+	if x < 0 && v.kind != column.Uint64 {
+		return -uint64(x), true
 	}
-	return ok
+	return uint64(x), false
+}
+
+// putInt stores an integer result, and reports whether the result's kind can hold it.
+func (f *frame) putInt(i int, x decimal128.Num) (ok bool) {
+	f.out.i64[i] = int64(x.LowBits())
+	if f.out.kind == column.Uint64 {
+		return x.HighBits() == 0
+	}
+	return small(x)
 }
 
 func (f *frame) intOutOfRange(i int, op string) error {
@@ -108,8 +103,8 @@ func bindInts(row rowFn, dense denseInts) func(f *frame) (kernel, error) {
 			if rows.sparse() {
 				return slow(f, rows)
 			}
-			a, b := f.a[0].words(rows.n, &spread[0]), f.a[1].words(rows.n, &spread[1])
-			if dense(f.out.i64, a, b) {
+			a, b := f.a[0], f.a[1]
+			if dense(f.out.i64, allCells(a, a.i64, rows.n, &spread[0]), allCells(b, b.i64, rows.n, &spread[1])) {
 				return slow(f, rows)
 			}
 			return nil
@@ -117,76 +112,58 @@ func bindInts(row rowFn, dense denseInts) func(f *frame) (kernel, error) {
 	}
 }
 
-// words is a column's n words; a constant is repeated into buf.
-func (v *vec) words(n int, buf *[]int64) []int64 {
+// allCells returns n rows of v, whose values are cells. A constant is repeated into buf, which must serve no other.
+func allCells[T any](v *vec, cells []T, n int, buf *[]T) []T {
 	if !v.isConst() {
-		return v.i64[:n]
+		return cells[:n]
 	}
-	if s := *buf; len(s) >= n && n > 0 && s[0] == v.i64[0] {
-		return s[:n]
+	if len(*buf) < n {
+		*buf = slices.Repeat(cells[:1], n)
 	}
-	*buf = resize(*buf, n)
-	for i := range *buf {
-		(*buf)[i] = v.i64[0]
-	}
-	return *buf
-}
-
-func addWide(a, b wideInt) (_ wideInt, carry bool) {
-	if a.neg == b.neg {
-		s, c := bits.Add64(a.abs, b.abs, 0)
-		return wideInt{neg: a.neg, abs: s}, c != 0
-	}
-	if a.abs >= b.abs {
-		return wideInt{neg: a.neg, abs: a.abs - b.abs}, false
-	}
-	return wideInt{neg: b.neg, abs: b.abs - a.abs}, false
+	return (*buf)[:n]
 }
 
 func plusInt(f *frame, i int) error {
-	s, carry := addWide(f.a[0].wideInt(i), f.a[1].wideInt(i))
-	if !f.putInt(i, s, carry) {
+	if !f.putInt(i, f.a[0].int128(i).Add(f.a[1].int128(i))) {
 		return f.intOutOfRange(i, "+")
 	}
 	return nil
 }
 
 func minusInt(f *frame, i int) error {
-	b := f.a[1].wideInt(i)
-	b.neg = !b.neg
-	d, carry := addWide(f.a[0].wideInt(i), b)
-	if !f.putInt(i, d, carry) {
+	if !f.putInt(i, f.a[0].int128(i).Sub(f.a[1].int128(i))) {
 		return f.intOutOfRange(i, "-")
 	}
 	return nil
 }
 
+// timesInt may wrap around, but only to below -2^64, which is out of range too.
 func timesInt(f *frame, i int) error {
-	a, b := f.a[0].wideInt(i), f.a[1].wideInt(i)
-	hi, lo := bits.Mul64(a.abs, b.abs)
-	if !f.putInt(i, wideInt{neg: a.neg != b.neg, abs: lo}, hi != 0) {
+	if !f.putInt(i, f.a[0].int128(i).Mul(f.a[1].int128(i))) {
 		return f.intOutOfRange(i, "*")
 	}
 	return nil
 }
 
 func divideInt(f *frame, i int) error {
-	a, b := f.a[0].wideInt(i), f.a[1].wideInt(i)
-	if b.abs == 0 {
+	a, negA := f.a[0].magnitude(i)
+	b, negB := f.a[1].magnitude(i)
+	if b == 0 {
 		return f.divByZero(i)
 	}
-	if !f.putInt(i, wideInt{neg: a.neg != b.neg, abs: a.abs / b.abs}, false) {
+	if !f.putInt(i, withSign(decimal128.FromU64(a/b), negA != negB)) {
 		return f.intOutOfRange(i, "DIV")
 	}
 	return nil
 }
 
 func modInt(f *frame, i int) error {
-	a, b := f.a[0].wideInt(i), f.a[1].wideInt(i)
-	if b.abs == 0 {
+	a, negative := f.a[0].magnitude(i)
+	b, _ := f.a[1].magnitude(i)
+	if b == 0 {
 		return f.divByZero(i)
 	}
-	if !f.putInt(i, wideInt{neg: a.neg, abs: a.abs % b.abs}, false) {
+	if !f.putInt(i, withSign(decimal128.FromU64(a%b), negative)) {
 		return f.intOutOfRange(i, "%")
 	}
 	return nil

@@ -15,15 +15,9 @@ func constantDivisor(n node) (_ uint64, ok bool) {
 	if !ok || c.out.null(0) || c.out.scale > 18 {
 		return 0, false
 	}
-	var d int64
-	if evalType(c.ft) == etInt {
-		d = c.out.int(0)
-	} else if d, ok = c.out.word(0); !ok || d%pow10(c.out.scale) != 0 {
-		return 0, false
-	} else {
-		d /= pow10(c.out.scale)
-	}
-	return uint64(d), d >= 2
+	x, ok := c.out.coefficient(0)
+	unit := pow10(c.out.scale)
+	return uint64(x / unit), ok && x%unit == 0 && x/unit >= 2
 }
 
 // bindDivideInts binds DIV, or % if remainder is set. row is the general implementation.

@@ -40,11 +40,6 @@ func bindMinusDecimal(f *frame) (kernel, error) {
 	return bindAdditive(f, simd.Subtract, decimal128.Num.Sub, decimalRow("-", value.Decimal.Sub)), nil
 }
 
-// decimalKinds are the physical forms of both arguments and the result.
-func decimalKinds(f *frame) (a, b, out column.Kind) {
-	return column.KindOf(f.args[0]), column.KindOf(f.args[1]), column.KindOf(f.expr.FieldType)
-}
-
 // bindAdditive leaves words, see narrowOp, and picks a loop over 128 bits where the result's scale is the arguments' larger one: each argument
 // is first brought to it.
 func bindAdditive(f *frame, words denseInts, wide func(a, b decimal128.Num) decimal128.Num, row rowFn) kernel {
@@ -113,7 +108,7 @@ func bindTimesDecimal(f *frame) (kernel, error) {
 		return slow, nil
 	}
 	f.words = newNarrowOp(simd.Multiply, 1, 1)
-	ka, kb, kout := decimalKinds(f)
+	ka, kb, kout := column.KindOf(f.args[0]), column.KindOf(f.args[1]), column.KindOf(f.expr.FieldType)
 	switch {
 	case ka == column.Decimal64 && kb == column.Decimal64 && kout == column.Decimal128:
 		return times64to128, nil
@@ -216,11 +211,12 @@ func bindDivideDecimal(f *frame) (kernel, error) {
 			x, okX := a.word(i)
 			y, okY := b.word(i)
 			if okX && okY && y != 0 {
-				if z, ok := q.of(x, y); ok {
-					f.out.setWord(i, z)
+				z := q.of(x, y)
+				if small(z) {
+					f.out.setWord(i, int64(z.LowBits()))
 					continue
 				}
-				if f.out.setWide(i, widen128(q.ofLong(x, y))) {
+				if f.out.setWide(i, widen128(z)) {
 					continue
 				}
 			}
@@ -263,8 +259,8 @@ func intDivideDecimal(f *frame, i int) error {
 		return f.divByZero(i)
 	}
 	q, err := a.IntDiv(b)
-	abs, ok := q.Abs().Uint64()
-	if err != nil || !ok || !f.putInt(i, wideInt{neg: q.Sign() < 0, abs: abs}, false) {
+	x, ok := q.Coef128()
+	if err != nil || !ok || !f.putInt(i, x) {
 		return outOfRange(f.intName(), "(%s DIV %s)", a, b)
 	}
 	return nil

@@ -1,20 +1,15 @@
 package expr
 
-import (
-	"math"
-
-	"github.com/scree-db/scree/codec/column"
-)
+import "math"
 
 // bindReal binds floating-point arithmetic. The fast path is a vectorized loop without error handling, and is valid if all results
-// are finite. Otherwise the batch is evaluated again with row, which handles overflow and division by zero.
-func bindReal(symbol byte, row rowFn) func(*frame) (kernel, error) {
+// are finite. Otherwise the batch is evaluated again with realRow, which handles overflow and division by zero.
+func bindReal(symbol byte) func(*frame) (kernel, error) {
 	return func(*frame) (kernel, error) {
-		slow := eachRow(row)
-		var repeated [2]*vec
+		slow := eachRow(realRow(symbol))
+		var repeated [2][]float64
 		return func(f *frame, rows rowset) error {
-			a, b := repeatReal(f.a[0], rows, &repeated[0]), repeatReal(f.a[1], rows, &repeated[1])
-			if tryRealArith(symbol, a, b, f.out.f64, rows) {
+			if tryRealArith(symbol, f.a[0], f.a[1], f.out.f64, rows, &repeated) {
 				return nil
 			}
 			return slow(f, rows)
@@ -44,47 +39,34 @@ func bindUnaryReal(fn func(float64) float64, row rowFn) func(*frame) (kernel, er
 // repeatMinRows is the batch size from which repeating a constant pays off.
 const repeatMinRows = 16
 
-// repeatReal expands a constant to a column in *scratch, if the batch is dense enough for denseRealArith. It returns other vectors
-// unchanged.
-func repeatReal(v *vec, rows rowset, scratch **vec) *vec {
-	if !v.isConst() || rows.n < repeatMinRows || rows.sparse() {
-		return v
-	}
-	if *scratch == nil {
-		*scratch = new(vec)
-	}
-	out, x := *scratch, v.f64[0]
-	out.reset(column.Float64, rows.n)
-	for i := range out.f64 {
-		out.f64[i] = x
-	}
-	return out
-}
-
-// tryRealArith computes the operation for all rows into out, and reports whether every result is finite.
-func tryRealArith(symbol byte, a, b *vec, out []float64, rows rowset) bool {
-	if !rows.sparse() && a.mask&b.mask == -1 && len(a.f64) >= rows.n && len(b.f64) >= rows.n {
-		if denseRealArith(symbol, a.f64, b.f64, out[:rows.n]) {
+// tryRealArith computes the operation for all rows into out, and reports whether every result is finite. repeated is the memory
+// for expanding constants to columns.
+func tryRealArith(symbol byte, a, b *vec, out []float64, rows rowset, repeated *[2][]float64) bool {
+	if n := rows.n; !rows.sparse() && (n >= repeatMinRows || !a.isConst() && !b.isConst()) {
+		if denseRealArith(symbol, allCells(a, a.f64, n, &repeated[0]), allCells(b, b.f64, n, &repeated[1]), out[:n]) {
 			return true
 		}
 	}
 	finite := true
 	for k := range rows.len() {
 		i := rows.at(k)
-		x, y := a.real(i), b.real(i)
-		switch symbol {
-		case '+':
-			x += y
-		case '-':
-			x -= y
-		case '*':
-			x *= y
-		default:
-			x /= y
-		}
+		x := realArith(symbol, a.real(i), b.real(i))
 		out[i], finite = x, finite && isFinite(x)
 	}
 	return finite
+}
+
+func realArith(symbol byte, x, y float64) float64 {
+	switch symbol {
+	case '+':
+		return x + y
+	case '-':
+		return x - y
+	case '*':
+		return x * y
+	default:
+		return x / y
+	}
 }
 
 // denseRealArith is tryRealArith for all rows of two columns, selected or not.
@@ -117,11 +99,14 @@ func denseRealArith(symbol byte, a, b, out []float64) bool {
 
 func isFinite(x float64) bool { return math.Abs(x) <= math.MaxFloat64 }
 
-func realRow(op string, fn func(a, b float64) float64) rowFn {
+func realRow(symbol byte) rowFn {
 	return func(f *frame, i int) error {
 		a, b := f.a[0].real(i), f.a[1].real(i)
-		if !f.putReal(i, fn(a, b)) {
-			return outOfRange("DOUBLE", "(%g %s %g)", a, op, b)
+		if symbol == '/' && b == 0 {
+			return f.divByZero(i)
+		}
+		if !f.putReal(i, realArith(symbol, a, b)) {
+			return outOfRange("DOUBLE", "(%g %c %g)", a, symbol, b)
 		}
 		return nil
 	}
@@ -131,17 +116,6 @@ func realRow(op string, fn func(a, b float64) float64) rowFn {
 func (f *frame) putReal(i int, x float64) bool {
 	f.out.f64[i] = x
 	return isFinite(x)
-}
-
-func divideReal(f *frame, i int) error {
-	a, b := f.a[0].real(i), f.a[1].real(i)
-	if b == 0 {
-		return f.divByZero(i)
-	}
-	if !f.putReal(i, a/b) {
-		return outOfRange("DOUBLE", "(%g / %g)", a, b)
-	}
-	return nil
 }
 
 func modReal(f *frame, i int) error {

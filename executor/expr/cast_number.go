@@ -79,8 +79,6 @@ func (f *frame) putPlainInteger(i int, s []byte) bool {
 		n = n*10 + uint64(c-'0')
 	}
 	hi, lo := bits.Mul64(n, uint64(pow10(scale)))
-	if f.out.d128[i] = decimal128.New(int64(hi), lo); negative {
-		f.out.d128[i] = f.out.d128[i].Negate()
-	}
+	f.out.d128[i] = withSign(decimal128.New(int64(hi), lo), negative)
 	return true
 }

@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"math"
 	"math/bits"
 
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
@@ -33,24 +32,24 @@ func mul64(a, b int64) decimal128.Num {
 // small reports whether x survives in one word.
 func small(x decimal128.Num) bool { return x.HighBits() == int64(x.LowBits())>>63 }
 
-// divide is a / b at the given scale. b is not zero.
-func divide(a, b value.Decimal, scale int) (value.Decimal, error) {
-	if q, ok := divideSmall(a, b, scale); ok {
-		return q, nil
+// withSign gives a magnitude its sign.
+func withSign(x decimal128.Num, negative bool) decimal128.Num {
+	if negative {
+		return x.Negate()
 	}
-	return a.Div(b, max(scale-int(a.Scale), 0))
+	return x
 }
 
-// divideSmall divides where operands and quotient are single words.
-func divideSmall(a, b value.Decimal, scale int) (_ value.Decimal, ok bool) {
-	q, ok := newQuotient(int(a.Scale), int(b.Scale), scale)
-	x, okX := column.CoefInt64(a.Coef)
-	y, okY := column.CoefInt64(b.Coef)
-	if !ok || !okX || !okY {
-		return value.Decimal{}, false
+// divide is a / b at the given scale. b is not zero.
+func divide(a, b value.Decimal, scale int) (value.Decimal, error) {
+	x, okX := a.Int64Coef()
+	y, okY := b.Int64Coef()
+	if q, ok := newQuotient(int(a.Scale), int(b.Scale), scale); ok && okX && okY {
+		if z := q.of(x, y); small(z) { // operands and quotient are single words
+			return value.DecimalFromScaled(int64(z.LowBits()), scale), nil
+		}
 	}
-	z, ok := q.of(x, y)
-	return value.Decimal{Coef: widen64(z), Scale: int32(scale)}, ok
+	return a.Div(b, max(scale-int(a.Scale), 0))
 }
 
 // quotient divides decimals in single words, 128 bits by 64: all first operands have one scale, all second ones another. MySQL cuts the quotient after
@@ -70,28 +69,8 @@ func newQuotient(scaleA, scaleB, scale int) (q quotient, ok bool) {
 	return q, true
 }
 
-// of is x / y, with y not zero; ok is false if that is not known to fit in a word.
-func (q quotient) of(x, y int64) (_ int64, ok bool) {
-	den := absWord(y)
-	hi, lo := bits.Mul64(absWord(x), q.factor)
-	if hi >= den {
-		return 0, false
-	}
-	z, rest := bits.Div64(hi, lo, den)
-	if z >= math.MaxInt64 {
-		return 0, false
-	}
-	if rest >= den-rest && !q.cut {
-		z++
-	}
-	if (x < 0) != (y < 0) {
-		return -int64(z), true
-	}
-	return int64(z), true
-}
-
-// ofLong is of for quotients of two words, which all fit.
-func (q quotient) ofLong(x, y int64) decimal128.Num {
+// of is x / y, with y not zero. It always fits in two words.
+func (q quotient) of(x, y int64) decimal128.Num {
 	den := absWord(y)
 	hi, lo := bits.Mul64(absWord(x), q.factor)
 	var high uint64
@@ -103,10 +82,7 @@ func (q quotient) ofLong(x, y int64) decimal128.Num {
 	if rest >= den-rest && !q.cut {
 		z = z.Add(decimal128.FromU64(1))
 	}
-	if (x < 0) != (y < 0) {
-		return z.Negate()
-	}
-	return z
+	return withSign(z, (x < 0) != (y < 0))
 }
 
 func absWord(x int64) uint64 { return uint64(max(x, -x)) }

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"strconv"
 
+	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -225,23 +226,16 @@ func roundIntRow(nearest bool) rowFn {
 			f.out.i64[i] = f.a[0].int(i)
 			return nil
 		}
-		x := f.a[0].wideInt(i)
-		if digits < -19 {
-			x = wideInt{}
-		} else {
-			power := uint64(1)
-			for range -digits {
-				power *= 10
-			}
-			rest := x.abs % power
-			x.abs -= rest
-			if carry := uint64(0); nearest && rest >= power-rest {
-				if x.abs, carry = bits.Add64(x.abs, power, 0); carry != 0 {
-					return outOfRange(f.intName(), "round(%s,%d)", f.a[0].intText(i), digits)
-				}
+		var rounded decimal128.Num
+		x, negative := f.a[0].magnitude(i)
+		if digits >= -19 {
+			power := uint64(pow10(-digits-1)) * 10
+			rest := x % power
+			if rounded = decimal128.FromU64(x - rest); nearest && rest >= power-rest {
+				rounded = rounded.Add(decimal128.FromU64(power))
 			}
 		}
-		if !f.putInt(i, x, false) {
+		if !f.putInt(i, withSign(rounded, negative)) {
 			return outOfRange(f.intName(), "round(%s,%d)", f.a[0].intText(i), digits)
 		}
 		return nil
