@@ -118,10 +118,7 @@ func bindCompare(f *frame, op compareOp) (kernel, error) {
 	case etInt, etTime, etDuration:
 		return compareInts(op, column.KindOf(f.args[0]), column.KindOf(f.args[1])), nil
 	case etReal:
-		return func(f *frame, rows rowset) error {
-			compareReals(op, f, rows)
-			return nil
-		}, nil
+		return op.compareReals, nil
 	}
 	if compareAsInts(f.args[0], f.args[1]) {
 		return compareInts(op, column.Int64, column.Int64), nil
@@ -169,16 +166,11 @@ func compareAsInts(a, b *tipb.FieldType) bool {
 //
 //go:noinline
 func compareInts(op compareOp, ka, kb column.Kind) kernel {
-	flip := uint64(1 << 63)
-	if ka == column.Uint64 && kb == column.Uint64 {
-		flip = 0
+	flip := orderFlip(ka)
+	if flip != orderFlip(kb) {
+		return op.compareMixedInts
 	}
-	mixed := (ka == column.Uint64) != (kb == column.Uint64)
 	return func(f *frame, rows rowset) error {
-		if mixed {
-			compareMixedInts(op, f, rows)
-			return nil
-		}
 		a, b, out := f.a[0], f.a[1], f.out.i64
 		switch {
 		case b.isConst() && !a.isConst():
@@ -234,21 +226,23 @@ func denseCompareInts(op compareOp, flip uint64, a, b, out []int64) {
 	}
 }
 
-func compareMixedInts(op compareOp, f *frame, rows rowset) {
+func (op compareOp) compareMixedInts(f *frame, rows rowset) error {
 	a, b, out := f.a[0], f.a[1], f.out.i64
 	for k := range rows.len() {
 		i := rows.at(k)
 		out[i] = op.holds(int64(orderInts(a, b, i)))
 	}
+	return nil
 }
 
-func compareReals(op compareOp, f *frame, rows rowset) {
+func (op compareOp) compareReals(f *frame, rows rowset) error {
 	a, b, out := f.a[0], f.a[1], f.out.i64
 	for k := range rows.len() {
 		i := rows.at(k)
 		x, y := a.real(i), b.real(i)
 		out[i] = op.holds(b2i(x > y) - b2i(x < y))
 	}
+	return nil
 }
 
 // bindOrder picks the row comparison for two arguments of f, of one evaluation type.

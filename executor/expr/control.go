@@ -141,12 +141,7 @@ func (n *choiceNode) take(in *input, k int, open []int32) (taken []int32, err er
 		return nil, err
 	}
 	if b.notNull && b.got.valid != nil {
-		m := 0
-		for _, i := range open {
-			n.taken[m] = i
-			m += int(b2i(!b.got.null(int(i))))
-		}
-		taken = n.taken[:m]
+		taken = selectWhere(rowset{sel: open, n: in.n}, n.taken, func(i int) bool { return !b.got.null(i) })
 	}
 	return taken, nil
 }

@@ -112,7 +112,7 @@ func (c condition) cost() int {
 			return 1
 		}
 	case *compareNode:
-		if col, _, _ := n.sides(); c.sel != nil && col != nil && n.kindOfArgs() != column.Bytes {
+		if col, _, _ := n.sides(); c.sel != nil && col != nil && col.kind != column.Bytes {
 			return 0
 		}
 		if c.sel != nil {
@@ -182,11 +182,18 @@ func selectTrue(v *vec, rows rowset, dst []int32) []int32 {
 	if !v.isConst() && isWord(v.kind) {
 		return dropNulls(v.valid, simd.SelectRange(dst, batchValues(v.i64, rows), rows.sel, 0, 0, true))
 	}
+	return selectWhere(rows, dst, func(i int) bool { return truthAt(v, i) })
+}
+
+// selectWhere lists the rows that pass a test. It is small enough to be inlined together with the test.
+func selectWhere(rows rowset, dst []int32, test func(i int) bool) []int32 {
 	k := 0
 	for j := range rows.len() {
 		i := rows.at(j)
 		dst[k] = int32(i)
-		k += int(b2i(truthAt(v, i)))
+		if test(i) {
+			k++
+		}
 	}
 	return dst[:k]
 }

@@ -166,13 +166,7 @@ func (n *inNode) selector() selectFn {
 		if d := n.member.dense; d != nil {
 			return dropNulls(v.valid, chooseMembers(d, v.i64, -uint64(d.low), 0, n.invert, in.rowset, dst)), nil
 		}
-		k := 0
-		for j := range in.len() {
-			i := in.at(j)
-			dst[k] = int32(i)
-			k += int(b2i(!v.null(i) && n.member.has(v, i) != n.invert))
-		}
-		return dst[:k], nil
+		return selectWhere(in.rowset, dst, func(i int) bool { return !v.null(i) && n.member.has(v, i) != n.invert }), nil
 	}
 }
 
@@ -186,7 +180,9 @@ func bindMember(f *frame, x *tipb.FieldType, consts []*constNode) (members, erro
 	case etDecimal:
 		return memberDecimals(x, consts), nil
 	case etJSON:
-		return memberByOrder(func(a, b *vec, i int) int { return compareJSON(a.str(i), b.str(i)) }, consts), nil
+		return members{has: func(v *vec, i int) bool {
+			return slices.ContainsFunc(consts, func(c *constNode) bool { return compareJSON(v.str(i), c.out.str(0)) == 0 })
+		}}, nil
 	default:
 		return memberStrings(f, consts)
 	}
@@ -293,17 +289,6 @@ func memberDecimals(x *tipb.FieldType, consts []*constNode) members {
 	return members{has: func(v *vec, i int) bool {
 		_, ok := set[v.wide(i)]
 		return ok
-	}}
-}
-
-func memberByOrder(order orderFn, consts []*constNode) members {
-	return members{has: func(v *vec, i int) bool {
-		for _, c := range consts {
-			if order(v, &c.out, i) == 0 {
-				return true
-			}
-		}
-		return false
 	}}
 }
 

@@ -211,7 +211,7 @@ func isHarmless(n node) bool {
 		return isColumn(n.arg)
 	case *compareNode:
 		col, _, _ := n.sides()
-		return col != nil && n.fn.total && n.kindOfArgs() != column.Bytes
+		return col != nil && n.fn.total && col.kind != column.Bytes
 	case *logicNode:
 		return n.both && isHarmless(n.left)
 	}
@@ -255,44 +255,39 @@ func (n *logicNode) selectEither(in *input, dst []int32) ([]int32, error) {
 	if err != nil {
 		return nil, err
 	}
-	if in.len()*denseUnionRatio >= in.n {
-		return n.selectEitherDense(in, first, dst)
-	}
-	n.rest = appendOthers(n.rest[:0], in.rowset, first)
-	if len(n.rest) == 0 {
+	if len(first) == in.len() {
 		return append(dst[:0], first...), nil
+	}
+	// One flag for each physical row needs no unpredictable branches.
+	dense := in.len()*denseUnionRatio >= in.n
+	if dense {
+		n.flags = resize(n.flags, in.n)
+		clear(n.flags)
+		markRows(n.flags, first)
+		n.rest = simd.SelectRange(resize(n.rest, in.len()), n.flags, in.sel, 0, 0, false)
+	} else {
+		n.rest = appendOthers(n.rest[:0], in.rowset, first)
 	}
 	n.chosen[1] = resize(n.chosen[1], len(n.rest))
 	second, err := n.conds[1].rows(in.on(n.rest), n.chosen[1])
 	if err != nil {
 		return nil, err
 	}
-	return mergeRows(dst[:0], first, second), nil
+	if !dense {
+		return mergeRows(dst[:0], first, second), nil
+	}
+	markRows(n.flags, second)
+	return simd.SelectRange(dst, n.flags, in.sel, 1, 0, false), nil
 }
 
 // denseUnionRatio is the ratio of physical to selected rows up to which OR marks rows instead of merging lists.
 const denseUnionRatio = 8
 
-// selectEitherDense completes selectEither with one flag for each physical row, which needs no unpredictable branches.
-func (n *logicNode) selectEitherDense(in *input, first, dst []int32) ([]int32, error) {
-	if len(first) == in.len() {
-		return append(dst[:0], first...), nil
-	}
-	flags := resize(n.flags, in.n)
-	clear(flags)
-	for _, i := range first {
+// markRows sets the flags of some rows to 1.
+func markRows[T uint8 | int64](flags []T, rows []int32) {
+	for _, i := range rows {
 		flags[i] = 1
 	}
-	n.flags, n.rest = flags, simd.SelectRange(resize(n.rest, in.len()), flags, in.sel, 0, 0, false)
-	n.chosen[1] = resize(n.chosen[1], len(n.rest))
-	second, err := n.conds[1].rows(in.on(n.rest), n.chosen[1])
-	if err != nil {
-		return nil, err
-	}
-	for _, i := range second {
-		flags[i] = 1
-	}
-	return simd.SelectRange(dst, flags, in.sel, 1, 0, false), nil
 }
 
 // appendOthers appends the rows of the set that are not in chosen, a subsequence of it.

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
@@ -16,72 +17,69 @@ import (
 
 func (c *compareNode) selector() selectFn { return c.sel }
 
-// kindOfArgs is the physical kind of what is compared.
-func (c *compareNode) kindOfArgs() column.Kind { return column.KindOf(c.nums[0].typ()) }
-
 // bindSelect finds the direct way for a comparison of a column with a constant, or nil. NULL constants have none.
 func bindSelect(c *compareNode) selectFn {
-	col, con, op := c.sides()
-	if col == nil {
-		if r, ok := c.widenedRange(); ok {
-			return r.selector()
-		}
-		return selectPairs(c)
+	if r := cmp.Or(c.wordRange(), c.widenedRange()); r != nil {
+		return r.selector()
 	}
-	switch column.KindOf(col.ft) {
-	case column.Int64, column.Uint64, column.Decimal64:
-		if r, ok := rangeOf(col, con, op); ok {
-			return r.selector()
-		}
-	case column.Float64:
+	switch col, con, op := c.sides(); {
+	case col == nil:
+		return selectPairs(c)
+	case col.kind == column.Float64:
 		return selectReals(col, con.out.f64[0], op)
-	case column.Decimal128:
-		if x, ok := exactAt(con, scaleOf(col.ft)); ok {
-			return select128(col, x, op)
+	case col.kind == column.Decimal128:
+		x, exact := floorAt(con.out.dec(0), scaleOf(col.ft))
+		if y, fits := column.Coef128(x); exact && fits {
+			return select128(col, y, op)
 		}
-	case column.Bytes:
-		if evalType(col.ft) == etString {
-			return selectStrings(&c.frame, col, con.out.str(0), op)
-		}
+	case col.kind == column.Bytes && evalType(col.ft) == etString:
+		return selectStrings(&c.frame, col, con.out.str(0), op)
 	}
 	return nil
 }
 
-// sides splits a comparison into column and constant, the column on the left; col is nil if it is not of that form.
-func (c *compareNode) sides() (col *columnNode, con *constNode, op compareOp) {
-	left, right, op := c.nums[0], c.nums[1], c.op
-	if _, ok := left.(*constNode); ok {
-		left, right, op = right, left, op.flip()
+// withConstant splits a comparison into a node of type N on the left and a constant that is not NULL. left is nil if it is not of
+// that form.
+func (c *compareNode) withConstant[N node]() (left N, con *constNode, op compareOp) {
+	a, b, op := c.nums[0], c.nums[1], c.op
+	if !varies(a) {
+		a, b, op = b, a, op.flip()
 	}
-	col, okCol := left.(*columnNode)
-	con, okCon := right.(*constNode)
-	if !okCol || !okCon || con.out.null(0) {
-		return nil, nil, op
+	if con, _ = b.(*constNode); con != nil && !con.out.null(0) {
+		left, _ = a.(N)
 	}
-	return col, con, op
+	return left, con, op
 }
 
-// widenedRange is the range of an integer column that is cast to a decimal without loss, and compared with a constant.
-func (c *compareNode) widenedRange() (*rangeNode, bool) {
-	left, right, op := c.nums[0], c.nums[1], c.op
-	if _, ok := left.(*constNode); ok {
-		left, right, op = right, left, op.flip()
+// sides splits a comparison into column and constant, the column on the left; col is nil if it is not of that form.
+func (c *compareNode) sides() (col *columnNode, con *constNode, op compareOp) {
+	return c.withConstant[*columnNode]()
+}
+
+// wordRange is the range of a column of words that is compared with a constant, or nil.
+func (c *compareNode) wordRange() *rangeNode {
+	if col, con, op := c.sides(); col != nil && isWord(col.kind) {
+		return rangeOf(col, con, op)
 	}
-	cast, okCast := left.(*callNode)
-	con, okCon := right.(*constNode)
-	if !okCast || !okCon || con.out.null(0) || cast.expr.Sig != tipb.ScalarFuncSig_CastIntAsDecimal {
-		return nil, false
+	return nil
+}
+
+// widenedRange is the range of an integer column that is cast to a decimal without loss, and compared with a constant, or nil.
+func (c *compareNode) widenedRange() *rangeNode {
+	cast, con, op := c.withConstant[*callNode]()
+	if cast == nil || cast.expr.Sig != tipb.ScalarFuncSig_CastIntAsDecimal {
+		return nil
 	}
 	col, ok := cast.nums[0].(*columnNode)
 	if !ok || col.ft.Tp != column.TypeLongLong {
-		return nil, false
+		return nil
 	}
 	digits := len("9223372036854775807")
 	if col.kind == column.Uint64 {
 		digits++
 	}
 	if column.Precision(cast.ft)-scaleOf(cast.ft) < digits || col.kind == column.Int64 && column.IsUnsigned(cast.ft) {
-		return nil, false
+		return nil
 	}
 	return rangeOf(col, con, op)
 }
@@ -92,87 +90,51 @@ func (c *compareNode) widenedRange() (*rangeNode, bool) {
 // It serves selection only; as a node it is the column. One unsigned comparison tells membership: x - lo <= hi - lo, wrapping around, for signed and unsigned words alike.
 type rangeNode struct {
 	*columnNode
-	signed bool
-	lo, hi int64 // inclusive, in the column's signedness
+	lo, hi uint64 // inclusive, as ordinals
 	empty  bool
 	invert bool
 }
 
 // rangeOf turns a comparison with a constant into a range.
-func rangeOf(col *columnNode, con *constNode, op compareOp) (*rangeNode, bool) {
-	r := &rangeNode{columnNode: col, signed: column.KindOf(col.ft) != column.Uint64}
-	r.lo, r.hi = r.bounds()
-	at, exact, below, ok := r.place(con)
-	if !ok {
-		return nil, false
+func rangeOf(col *columnNode, con *constNode, op compareOp) *rangeNode {
+	var d value.Decimal
+	if evalType(con.ft) == etDecimal {
+		d = con.out.dec(0)
+	} else {
+		d = con.out.intAsDecimal(0)
 	}
-	switch {
-	case below || at.above:
-		// The constant lies outside of all values: every row is greater (below) or less (above).
-		r.empty = op.holds(b2i(below)-b2i(at.above)) == 0
-	case op == opEQ:
-		r.lo, r.hi, r.empty = at.word, at.word, !exact
-	case op == opNE:
-		r.lo, r.hi, r.empty, r.invert = at.word, at.word, !exact, true
-	case op == opLE || op == opLT && !exact:
-		r.hi = at.word
-	case op == opGT || op == opGE && !exact:
-		r.lo, r.empty = at.word+1, at.word == r.hi
-	case op == opLT:
-		r.hi, r.empty = at.word-1, at.word == r.lo
-	default:
-		r.lo = at.word
-	}
-	return r, true
-}
-
-func (r *rangeNode) bounds() (lo, hi int64) {
-	if r.signed {
-		return math.MinInt64, math.MaxInt64
-	}
-	return 0, -1 // the bits of 2^64-1
-}
-
-// placement is where a constant lies among the words of a column: the greatest word not above it.
-type placement struct {
-	word  int64
-	above bool
-}
-
-// place finds the constant's place. exact tells that it is a word itself, below that it lies below all words.
-func (r *rangeNode) place(con *constNode) (at placement, exact, below, ok bool) {
-	switch {
-	case evalType(con.ft) != etDecimal:
-	case !r.signed:
-		x, exact := floorAt(con.out.dec(0), 0)
-		below = x.Sign() < 0
-		return placement{word: int64(x.Array()[0]), above: !below && x.BigInt().BitLen() > 64}, exact, below, true
-	case evalType(r.ft) == etInt:
-		return placeDecimal(con, 0)
-	default:
-		return placeDecimal(con, scaleOf(r.ft))
-	}
-	if k := column.KindOf(con.ft); k != column.Int64 && k != column.Uint64 {
-		return at, false, false, false
-	}
-	at.word = con.out.i64[0]
-	unsigned := con.out.kind == column.Uint64
-	switch {
-	case r.signed && unsigned && at.word < 0:
-		at.above = true
-	case !r.signed && !unsigned && at.word < 0:
-		below = true
-	}
-	return at, true, below, true
-}
-
-// placeDecimal scales a decimal constant to the column's scale, rounding towards minus infinity.
-func placeDecimal(con *constNode, scale int) (at placement, exact, below, ok bool) {
-	x, exact := floorAt(con.out.dec(0), scale)
+	x, exact := floorAt(d, scaleOf(col.ft))
 	word, fits := column.CoefInt64(x)
-	at = placement{word: word, above: !fits && x.Sign() >= 0}
-	return at, exact, !fits && x.Sign() < 0, true
+	if col.kind == column.Uint64 {
+		fits = x == decimal256.FromU64(uint64(word))
+	}
+	r := &rangeNode{columnNode: col, hi: math.MaxUint64}
+	switch at := col.ordinal(word); { // of the greatest word that is not above the constant
+	case !fits:
+		// The constant lies outside of all values: every row is greater if it is negative, else less.
+		r.empty = op.holds(-int64(x.Sign())) == 0
+	case op == opEQ || op == opNE:
+		r.lo, r.hi, r.empty, r.invert = at, at, !exact, op == opNE
+	case op == opLE || op == opLT && !exact:
+		r.hi = at
+	case op == opGT || op == opGE && !exact:
+		r.lo, r.empty = at+1, at == math.MaxUint64
+	case op == opLT:
+		r.hi, r.empty = at-1, at == 0
+	default:
+		r.lo = at
+	}
+	return r
 }
+
+// orderFlip is what to XOR the words of a kind with to bring them to unsigned order, and back.
+func orderFlip(k column.Kind) uint64 { return uint64(b2i(k != column.Uint64)) << 63 }
+
+// ordinal maps a value of a 64-bit column to an unsigned number with the same order.
+func (c *columnNode) ordinal(x int64) uint64 { return uint64(x) ^ orderFlip(c.kind) }
+
+// lowest is the word whose ordinal is lo.
+func (r *rangeNode) lowest() int64 { return int64(r.lo ^ orderFlip(r.kind)) }
 
 // floorAt is the greatest coefficient at scale that is not above d. One that exceeds 256 bits saturates, beyond every column.
 func floorAt(d value.Decimal, scale int) (_ decimal256.Num, exact bool) {
@@ -182,13 +144,6 @@ func floorAt(d value.Decimal, scale int) (_ decimal256.Num, exact bool) {
 	d.Scale -= int32(scale)
 	floor := d.Floor()
 	return floor.Coef, floor.Cmp(d) == 0
-}
-
-// exactAt is a decimal constant at scale in 128 bits, if it is exactly that.
-func exactAt(con *constNode, scale int) (decimal128.Num, bool) {
-	x, exact := floorAt(con.out.dec(0), scale)
-	n, fits := column.Coef128(x)
-	return n, exact && fits
 }
 
 func (r *rangeNode) selector() selectFn {
@@ -215,7 +170,7 @@ func (r *rangeNode) choose(x []int64, rows rowset, dst []int32) []int32 {
 	if r.empty {
 		return allRows(rows, dst)
 	}
-	return simd.SelectRange(dst, batchValues(x, rows), rows.sel, r.lo, r.hi-r.lo, r.invert)
+	return simd.SelectRange(dst, batchValues(x, rows), rows.sel, r.lowest(), int64(r.hi-r.lo), r.invert)
 }
 
 // batchValues returns the values of the physical rows of a batch. With a selection, a column need only contain the selected rows.
@@ -239,51 +194,25 @@ func fuseRanges(conds []condition) []condition {
 	out := conds[:0]
 	byColumn := map[int]*rangeNode{}
 	for _, c := range conds {
-		r := asRange(c.node)
+		var r *rangeNode
+		if n, ok := c.node.(*compareNode); ok {
+			r = n.wordRange()
+		}
 		if r == nil {
 			out = append(out, c)
 			continue
 		}
-		if first := byColumn[r.offset]; first != nil && !r.invert && first.intersect(r) {
-			continue
-		}
 		if !r.invert {
+			if first := byColumn[r.offset]; first != nil {
+				first.lo, first.hi = max(first.lo, r.lo), min(first.hi, r.hi)
+				first.empty = first.empty || r.empty || first.lo > first.hi
+				continue
+			}
 			byColumn[r.offset] = r
 		}
 		out = append(out, newCondition(r))
 	}
 	return out
-}
-
-func asRange(n node) *rangeNode {
-	cmp, ok := n.(*compareNode)
-	if !ok {
-		return nil
-	}
-	col, con, op := cmp.sides()
-	if col == nil {
-		return nil
-	}
-	switch column.KindOf(col.ft) {
-	case column.Int64, column.Uint64, column.Decimal64:
-		r, _ := rangeOf(col, con, op)
-		return r
-	}
-	return nil
-}
-
-func (r *rangeNode) intersect(o *rangeNode) bool {
-	if r.signed != o.signed {
-		return false
-	}
-	flip := int64(0)
-	if !r.signed {
-		flip = math.MinInt64 // brings unsigned words to signed order
-	}
-	r.lo = max(r.lo^flip, o.lo^flip) ^ flip
-	r.hi = min(r.hi^flip, o.hi^flip) ^ flip
-	r.empty = r.empty || o.empty || r.lo^flip > r.hi^flip
-	return true
 }
 
 //go:noinline
@@ -422,15 +351,6 @@ func selectByTest(col *columnNode, test stringTest) selectFn {
 		if err != nil {
 			return nil, err
 		}
-		k := 0
-		for j := range in.len() {
-			i := in.at(j)
-			if v.null(i) || !test(v.data[v.offs[i]:v.offs[i+1]]) {
-				continue
-			}
-			dst[k] = int32(i)
-			k++
-		}
-		return dst[:k], nil
+		return selectWhere(in.rowset, dst, func(i int) bool { return !v.null(i) && test(v.data[v.offs[i]:v.offs[i+1]]) }), nil
 	}
 }

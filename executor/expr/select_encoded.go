@@ -34,11 +34,7 @@ func (r *rangeNode) choosePacked(p *column.Packed, rows rowset, dst []int32) []i
 
 // packedBounds returns the least and the greatest packed offset whose value is in the range. some is false if there is none.
 func (r *rangeNode) packedBounds(p *column.Packed) (low, high uint64, some bool) {
-	flip := uint64(0)
-	if r.signed {
-		flip = 1 << 63 // maps signed to unsigned order
-	}
-	base, from, to := p.Base^flip, uint64(r.lo)^flip, uint64(r.hi)^flip
+	base, from, to := r.ordinal(int64(p.Base)), r.lo, r.hi
 	if r.empty || to < base || to < from {
 		return 0, 0, false
 	}
@@ -152,9 +148,7 @@ func (c *callNode) evalEncoded(in *input, col *columnNode, sel selectFn) (ok boo
 	}
 	c.res.reset(c.kind, in.n)
 	clear(c.res.i64)
-	for _, i := range rows {
-		c.res.i64[i] = 1
-	}
+	markRows(c.res.i64, rows)
 	c.res.valid = column.NullBits(e)
 	return true, nil
 }
@@ -191,10 +185,7 @@ func selectPairs(c *compareNode) selectFn {
 	if left.kind != column.Int64 && left.kind != column.Uint64 && !compareAsInts(left.ft, right.ft) {
 		return nil
 	}
-	flip := uint64(0)
-	if left.kind != column.Uint64 {
-		flip = 1 << 63 // maps signed to unsigned order
-	}
+	flip := orderFlip(left.kind)
 	return func(in *input, dst []int32) ([]int32, error) {
 		a, errA := in.encoded(left.offset)
 		b, errB := in.encoded(right.offset)

@@ -37,7 +37,7 @@ type tupleSet struct {
 	rest     []int32
 }
 
-// interval is an inclusive range of the results of tupleColumn.ordinal.
+// interval is an inclusive range of the results of columnNode.ordinal.
 type interval struct{ lo, hi uint64 }
 
 // tupleColumn is one of the compared columns.
@@ -49,14 +49,6 @@ type tupleColumn struct {
 	folded    []byte
 	// values holds the constants that a 64-bit column is equated with, as a prefilter.
 	values members
-}
-
-// ordinal maps a value of a 64-bit column to an unsigned number with the same order.
-func (c *tupleColumn) ordinal(x int64) uint64 {
-	if c.kind == column.Uint64 {
-		return uint64(x)
-	}
-	return uint64(x) ^ 1<<63
 }
 
 const (
@@ -231,17 +223,14 @@ func (t *tupleSet) branchKey(conjuncts []node, words [][]int64) (within interval
 			t.appendText(at, con.out.str(0))
 			continue
 		}
-		r, ok := rangeOf(col, con, op)
-		if !ok {
-			return within, false, false
-		}
+		r := rangeOf(col, con, op)
 		never = never || r.empty
 		if i == t.bounded {
-			within = interval{max(within.lo, at.ordinal(r.lo)), min(within.hi, at.ordinal(r.hi))}
+			within = interval{max(within.lo, r.lo), min(within.hi, r.hi)}
 			continue
 		}
-		words[i] = append(words[i], r.lo)
-		t.key = binary.LittleEndian.AppendUint64(t.key, uint64(r.lo))
+		words[i] = append(words[i], r.lowest())
+		t.key = binary.LittleEndian.AppendUint64(t.key, uint64(r.lowest()))
 	}
 	if isBounded {
 		next++
@@ -283,15 +272,7 @@ func (t *tupleSet) rows(in *input, dst []int32) ([]int32, error) {
 	if err := t.load(in); err != nil {
 		return nil, err
 	}
-	k := 0
-	for j := range in.len() {
-		i := in.at(j)
-		if t.has(i) {
-			dst[k] = int32(i)
-			k++
-		}
-	}
-	return dst[:k], nil
+	return selectWhere(in.rowset, dst, func(i int) bool { return t.has(i) }), nil
 }
 
 func (t *tupleSet) has(i int) bool {
