@@ -29,17 +29,15 @@ func castFromStrings() functions {
 // castString picks between the casts of text and of an ENUM's number.
 func castString(text, number rowFn) func(s *callSite) (node, error) {
 	return func(s *callSite) (node, error) {
-		call, fn, want := *s, *s.fn, etString
-		fn.build, fn.row = nil, text
+		row, want := text, etString
 		if isEnum(s.args[0].typ()) {
-			fn.row, want = number, etInt
+			row, want = number, etInt
 		}
 		arg, err := coerce(s.args[0], want)
 		if err != nil {
 			return nil, err
 		}
-		call.fn, call.args = &fn, []node{arg}
-		return call.node()
+		return s.plainCall(&function{spec: s.fn.spec, row: row}, arg)
 	}
 }
 

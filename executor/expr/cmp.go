@@ -31,28 +31,20 @@ func (op compareOp) flip() compareOp { return op&opEQ | op>>2&1 | op&1<<2 }
 // compareFunctions has LT ... NullEQ for every evaluation type.
 func compareFunctions() functions {
 	out := functions{}
-	ops := []struct {
-		op    compareOp
-		first tipb.ScalarFuncSig
-	}{
-		{opLT, tipb.ScalarFuncSig_LTInt}, {opLE, tipb.ScalarFuncSig_LEInt}, {opGT, tipb.ScalarFuncSig_GTInt},
-		{opGE, tipb.ScalarFuncSig_GEInt}, {opEQ, tipb.ScalarFuncSig_EQInt}, {opNE, tipb.ScalarFuncSig_NEInt},
+	ops := map[tipb.ScalarFuncSig]compareOp{
+		tipb.ScalarFuncSig_LTInt: opLT, tipb.ScalarFuncSig_LEInt: opLE, tipb.ScalarFuncSig_GTInt: opGT,
+		tipb.ScalarFuncSig_GEInt: opGE, tipb.ScalarFuncSig_EQInt: opEQ, tipb.ScalarFuncSig_NEInt: opNE,
 	}
 	// The signatures of one operator stand in the order int, real, decimal, string, time, duration, JSON.
 	for k, letter := range "irdstuj" {
 		spec := string([]rune{letter, letter}) + ":i"
-		for _, o := range ops {
-			op := o.op
-			out[o.first+tipb.ScalarFuncSig(k)] = function{spec: spec, total: letter != 'j', build: func(s *callSite) (node, error) {
-				return newCompare(s, op)
-			}}
+		for first, op := range ops {
+			out[first+tipb.ScalarFuncSig(k)] = function{spec: spec, total: letter != 'j', build: op.build}
 		}
 		out[tipb.ScalarFuncSig_NullEQInt+tipb.ScalarFuncSig(k)] = function{spec: spec, nulls: true, bind: bindNullEQ}
 	}
 	for name, op := range map[string]compareOp{"LT": opLT, "LE": opLE, "GT": opGT, "GE": opGE, "EQ": opEQ, "NE": opNE} {
-		addNamed(out, name+"VectorFloat32", function{spec: "vv:i", build: func(s *callSite) (node, error) {
-			return newCompare(s, op)
-		}})
+		addNamed(out, name+"VectorFloat32", function{spec: "vv:i", build: op.build})
 	}
 	addNamed(out, "NullEQVectorFloat32", function{spec: "vv:i", nulls: true, bind: bindNullEQ})
 	return out
@@ -65,21 +57,16 @@ type compareNode struct {
 	sel selectFn // nil: no direct way
 }
 
-// newCompare binds the comparison kernel, and the selecting one.
-func newCompare(s *callSite, op compareOp) (node, error) {
-	call := *s
-	fn := *s.fn
-	fn.build, fn.bind = nil, func(f *frame) (kernel, error) { return bindCompare(f, op) }
-	call.fn = &fn
-	n, err := call.node()
-	if err != nil {
+// build binds the comparison kernel, and the selecting one.
+func (op compareOp) build(s *callSite) (_ node, err error) {
+	c := &compareNode{op: op}
+	c.init(s.ctx, s.fn, s.expr, s.args)
+	if c.run, err = bindCompare(&c.frame, op); err != nil {
 		return nil, err
 	}
-	cmp := &compareNode{callNode: *n.(*callNode), op: op}
-	cmp.frame.out = &cmp.res
-	cmp.sel = bindSelect(cmp)
-	cmp.bindNarrow()
-	return cmp, nil
+	c.sel = bindSelect(c)
+	c.bindNarrow()
+	return c, nil
 }
 
 // eval looks at each entry of an encoded column of strings once.

@@ -130,16 +130,16 @@ func (s *callSite) node() (node, error) {
 	if s.fn.build != nil {
 		return s.fn.build(s)
 	}
-	n := &callNode{ft: s.expr.FieldType, kind: column.KindOf(s.expr.FieldType), fn: s.fn}
-	n.frame = frame{ctx: s.ctx, a: make([]*vec, len(s.args)), out: &n.res, expr: s.expr, nums: s.args}
-	n.res.scale = scaleOf(n.ft)
-	for _, a := range s.args {
-		n.frame.args = append(n.frame.args, a.typ())
-	}
+	return s.plainCall(s.fn, s.args...)
+}
+
+// plainCall makes the call a callNode that runs the row function or the kernel of fn.
+func (s *callSite) plainCall(fn *function, args ...node) (node, error) {
+	n := new(callNode).init(s.ctx, fn, s.expr, args)
 	var err error
-	if s.fn.row != nil {
-		n.run = eachRow(s.fn.row)
-	} else if n.run, err = s.fn.bind(&n.frame); err != nil {
+	if fn.row != nil {
+		n.run = eachRow(fn.row)
+	} else if n.run, err = fn.bind(&n.frame); err != nil {
 		return nil, err
 	}
 	if !s.ctx.Enabled(optimization.NarrowDecimals) {
@@ -270,9 +270,8 @@ func newNames(n node) node {
 
 // newUnary makes a call that the compiler itself adds.
 func newUnary(fn *function, ret *tipb.FieldType, arg node) node {
-	call := &callNode{ft: ret, kind: column.KindOf(ret), fn: fn, run: eachRow(fn.row)}
-	call.frame = frame{ctx: &Context{}, a: make([]*vec, 1), out: &call.res, expr: &tipb.Expr{FieldType: ret},
-		args: []*tipb.FieldType{arg.typ()}, nums: []node{arg}}
+	call := new(callNode).init(&Context{}, fn, &tipb.Expr{FieldType: ret}, []node{arg})
+	call.run = eachRow(fn.row)
 	return call
 }
 

@@ -47,17 +47,9 @@ type inNode struct {
 
 func buildIn(s *callSite) (node, error) {
 	n := &inNode{}
-	call := *s
-	fn := *s.fn
-	fn.build, fn.bind = nil, func(f *frame) (kernel, error) { return eachRow(n.row), n.bind(f) }
-	call.fn = &fn
-	c, err := call.node()
-	if err != nil {
-		return nil, err
-	}
-	n.callNode = *c.(*callNode)
-	n.frame.out = &n.res
-	return n, nil
+	n.init(s.ctx, s.fn, s.expr, s.args)
+	n.run = eachRow(n.row)
+	return n, n.bind(&n.frame)
 }
 
 // isIntegerList reports whether e is an IN with many integer literals. These get no nodes, and are decoded straight into the set:

@@ -47,9 +47,7 @@ func buildNot(s *callSite) (node, error) {
 	if ok && column.KindOf(s.args[0].typ()) == column.KindOf(s.expr.FieldType) && n.negate(s.expr.FieldType) {
 		return s.args[0], nil
 	}
-	call, fn := *s, *s.fn
-	fn.build, call.fn = nil, &fn
-	return call.node()
+	return s.plainCall(s.fn, s.args...)
 }
 
 // addTruthTests has IS TRUE and IS FALSE, which turn NULL to 0, and the variants that keep it.

@@ -196,6 +196,17 @@ type callNode struct {
 	live []int32
 }
 
+// init makes c the call e of fn, as yet without a kernel. c must not be copied afterwards.
+func (c *callNode) init(ctx *Context, fn *function, e *tipb.Expr, args []node) *callNode {
+	c.ft, c.kind, c.fn = e.FieldType, column.KindOf(e.FieldType), fn
+	c.frame = frame{ctx: ctx, a: make([]*vec, len(args)), out: &c.res, expr: e, nums: args}
+	c.res.scale = scaleOf(c.ft)
+	for _, a := range args {
+		c.args = append(c.args, a.typ())
+	}
+	return c
+}
+
 func (c *callNode) typ() *tipb.FieldType { return c.ft }
 
 func (c *callNode) eval(in *input) (*vec, error) {
