@@ -220,9 +220,9 @@ func coerce(n node, want etype) (node, error) {
 	case isEnum(ft) && want == etInt:
 		return asNumber(n), nil
 	case isEnum(ft):
-		return nil, fmt.Errorf("fieldType is ENUM or SET, want %s", want.describe())
+		return nil, fmt.Errorf("fieldType is ENUM or SET, want %s", etypeNames[want])
 	case have != want:
-		return nil, fmt.Errorf("fieldType.tp is %d, %s; want %s", ft.Tp, have.describe(), want.describe())
+		return nil, fmt.Errorf("fieldType.tp is %d, %s; want %s", ft.Tp, etypeNames[have], etypeNames[want])
 	}
 	return n, nil
 }

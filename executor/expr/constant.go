@@ -9,6 +9,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/codec/value"
@@ -45,8 +46,7 @@ func (cc *compiler) constant(e *tipb.Expr) (node, error) {
 	if e.Tp == tipb.ExprType_Null {
 		return newConst(ft), nil
 	}
-	decode := constantDecoders[e.Tp]
-	if decode == nil {
+	if _, ok := constantClasses[e.Tp]; !ok {
 		return nil, &UnsupportedError{What: "constant of kind " + e.Tp.String()}
 	}
 	if ft.Tp == column.TypeDecimal && e.Tp == tipb.ExprType_MysqlDecimal {
@@ -57,7 +57,7 @@ func (cc *compiler) constant(e *tipb.Expr) (node, error) {
 		c.aliasBytes(e.Val)
 		return c, nil
 	}
-	if err := decode(c, e.Val); err != nil {
+	if err := c.decode(e.Tp, e.Val); err != nil {
 		return nil, fmt.Errorf("expr: %s constant of type %d: %w", e.Tp, ft.Tp, err)
 	}
 	if ft.Tp == column.TypeTimestamp {
@@ -70,23 +70,24 @@ func (cc *compiler) constant(e *tipb.Expr) (node, error) {
 	return c, nil
 }
 
-var constantDecoders = map[tipb.ExprType]func(*constNode, []byte) error{
-	tipb.ExprType_Int64:         intConstant(true),
-	tipb.ExprType_Uint64:        intConstant(false),
-	tipb.ExprType_MysqlEnum:     intConstant(false),
-	tipb.ExprType_MysqlSet:      intConstant(false),
-	tipb.ExprType_MysqlTime:     word(etTime, false),
-	tipb.ExprType_MysqlDuration: word(etDuration, true),
-	tipb.ExprType_Float32:       floatConstant,
-	tipb.ExprType_Float64:       floatConstant,
-	tipb.ExprType_String:        bytesConstant,
-	tipb.ExprType_Bytes:         bytesConstant,
-	tipb.ExprType_MysqlHex:      bytesConstant,
-	tipb.ExprType_MysqlJson:     jsonConstant,
-	tipb.ExprType_MysqlBit:      bitConstant,
-	tipb.ExprType_MysqlDecimal:  func(*constNode, []byte) error { return errMismatch },
+// constantClasses are the evaluation types that the kinds of constants are for.
+var constantClasses = map[tipb.ExprType]etype{
+	tipb.ExprType_Int64:         etInt,
+	tipb.ExprType_Uint64:        etInt,
+	tipb.ExprType_MysqlEnum:     etInt,
+	tipb.ExprType_MysqlSet:      etInt,
+	tipb.ExprType_MysqlBit:      etInt,
+	tipb.ExprType_MysqlTime:     etTime,
+	tipb.ExprType_MysqlDuration: etDuration,
+	tipb.ExprType_Float32:       etReal,
+	tipb.ExprType_Float64:       etReal,
+	tipb.ExprType_String:        etString,
+	tipb.ExprType_Bytes:         etString,
+	tipb.ExprType_MysqlHex:      etString,
+	tipb.ExprType_MysqlJson:     etJSON,
+	tipb.ExprType_MysqlDecimal:  etDecimal,
 
-	tipb.ExprType_TiDBVectorFloat32: vectorConstant,
+	tipb.ExprType_TiDBVectorFloat32: etVector,
 }
 
 var (
@@ -94,47 +95,40 @@ var (
 	errShort    = errors.New("value is too short")
 )
 
-// intConstant decodes i64cmp (signed) or u64be for any type held in an integer. The bits stay; the type tells the sign.
-func intConstant(signed bool) func(*constNode, []byte) error {
-	return func(c *constNode, val []byte) error {
-		if evalType(c.ft) != etInt && !isEnum(c.ft) {
-			return errMismatch
-		}
-		return setWord(c, val, signed)
+// decode sets the value of a constant that is not a decimal. Integers are i64cmp (signed) or u64be, for any type held in an
+// integer. The bits stay; the sign is that of the type.
+func (c *constNode) decode(kind tipb.ExprType, val []byte) error {
+	class := evalType(c.ft)
+	if isEnum(c.ft) {
+		class = etInt
 	}
-}
-
-// word decodes eight bytes, memory-comparable if signed, for constants of one evaluation type.
-func word(want etype, signed bool) func(*constNode, []byte) error {
-	return func(c *constNode, val []byte) error {
-		if evalType(c.ft) != want {
-			return errMismatch
-		}
-		return setWord(c, val, signed)
-	}
-}
-
-func setWord(c *constNode, val []byte, signed bool) error {
-	if len(val) < 8 {
-		return errShort
-	}
-	out := c.notNull()
-	if signed {
-		out.i64[0] = decodeInt(val)
-	} else {
-		out.i64[0] = int64(binary.BigEndian.Uint64(val))
-	}
-	return nil
-}
-
-func floatConstant(c *constNode, val []byte) error {
-	if evalType(c.ft) != etReal {
+	switch {
+	case class != constantClasses[kind]:
 		return errMismatch
-	}
-	if len(val) < 8 {
+	case class == etString:
+		c.setBytes(val)
+	case class == etJSON:
+		if err := value.ValidateJSON(val); err != nil {
+			return err
+		}
+		c.setBytes(val)
+	case class == etVector:
+		return vectorConstant(c, val)
+	case kind == tipb.ExprType_MysqlBit:
+		if isEnum(c.ft) || len(val) > 8 {
+			return errMismatch
+		}
+		n, _ := assign.BigEndian(val)
+		c.notNull().i64[0] = int64(n)
+	case len(val) < 8:
 		return errShort
+	case class == etReal:
+		c.notNull().f64[0] = memcmp.FloatFromBits(binary.BigEndian.Uint64(val))
+	case kind == tipb.ExprType_Int64 || kind == tipb.ExprType_MysqlDuration:
+		c.notNull().i64[0] = decodeInt(val)
+	default:
+		c.notNull().i64[0] = int64(binary.BigEndian.Uint64(val))
 	}
-	c.notNull().f64[0] = memcmp.FloatFromBits(binary.BigEndian.Uint64(val))
 	return nil
 }
 
@@ -153,37 +147,6 @@ func (c *constNode) aliasBytes(val []byte) {
 	out := c.notNull()
 	out.data = slices.Clip(val)
 	out.end(0)
-}
-
-func bytesConstant(c *constNode, val []byte) error {
-	if evalType(c.ft) != etString || isEnum(c.ft) {
-		return errMismatch
-	}
-	c.setBytes(val)
-	return nil
-}
-
-func jsonConstant(c *constNode, val []byte) error {
-	if c.ft.Tp != column.TypeJSON {
-		return errMismatch
-	}
-	if err := value.ValidateJSON(val); err != nil {
-		return err
-	}
-	c.setBytes(val)
-	return nil
-}
-
-func bitConstant(c *constNode, val []byte) error {
-	if evalType(c.ft) != etInt || len(val) > 8 {
-		return errMismatch
-	}
-	n := uint64(0)
-	for _, b := range val {
-		n = n<<8 | uint64(b)
-	}
-	c.notNull().i64[0] = int64(n)
-	return nil
 }
 
 // decimalConstant keeps the value exact: where the field type cannot hold it, the constant's type is widened.

@@ -11,8 +11,8 @@ import (
 // See the package comment.
 type function struct {
 	// spec has one letter per argument, then ':' and the result's: i integer, r real, d decimal, s string, t time,
-	// u duration, j JSON, v TiDB's vector, f the elements of either kind of vector, x anything. '*' after a letter repeats it any
-	// number of times (also zero); letters after '?' are optional.
+	// u duration, j JSON, v TiDB's vector, f the elements of either kind of vector, x anything. '*' after the last argument repeats
+	// it any number of times (also zero); letters after '?' are optional.
 	spec  string
 	row   rowFn
 	bind  func(f *frame) (kernel, error)
@@ -66,68 +66,38 @@ const (
 	etAny      etype = 'x' // of an argument that the function itself looks at
 )
 
-// describe names the type in an error message.
-func (t etype) describe() string {
-	switch t {
-	case etInt:
-		return "an integer"
-	case etReal:
-		return "a floating-point number"
-	case etDecimal:
-		return "a decimal"
-	case etString:
-		return "a string"
-	case etTime:
-		return "a date or datetime"
-	case etDuration:
-		return "a time"
-	case etJSON:
-		return "JSON"
-	case etVector, etFloats:
-		return "a vector"
-	default:
-		return "an unknown type"
-	}
+// etypeNames name the types in error messages.
+var etypeNames = map[etype]string{
+	etInt:      "an integer",
+	etReal:     "a floating-point number",
+	etDecimal:  "a decimal",
+	etString:   "a string",
+	etTime:     "a date or datetime",
+	etDuration: "a time",
+	etJSON:     "JSON",
+	etVector:   "a vector",
+	etFloats:   "a vector",
 }
 
 // letter is the type of argument k of n; ok is false where the spec has no such argument.
 func (f *function) letter(k, n int) (_ etype, ok bool) {
-	args, _, _ := strings.Cut(f.spec, ":")
-	if must, may, optional := strings.Cut(args, "?"); optional {
-		if k >= n || n < len(must) || n > len(must)+len(may) {
-			return 0, false
-		}
-		return etype((must + may)[k]), true
-	}
-	fixed, repeated, variadic := strings.Cut(args, "*")
-	if !variadic {
-		if k >= len(args) || n != len(args) {
-			return 0, false
-		}
-		return etype(args[k]), true
-	}
-	// "ss*" is one s and then any number more; letters after the star stand at the end.
-	head, last := fixed[:len(fixed)-1], fixed[len(fixed)-1]
-	switch {
-	case n < len(head)+len(repeated):
+	if k >= n || !f.accepts(n) {
 		return 0, false
-	case k < len(head):
-		return etype(head[k]), true
-	case k >= n-len(repeated):
-		return etype(repeated[k-(n-len(repeated))]), true
-	default:
-		return etype(last), true
 	}
+	args, _, _ := strings.Cut(f.spec, ":")
+	must, may, _ := strings.Cut(strings.TrimSuffix(args, "*"), "?")
+	letters := must + may
+	return etype(letters[min(k, len(letters)-1)]), true
 }
 
 func (f *function) result() etype { return etype(f.spec[len(f.spec)-1]) }
 
 // accepts reports whether the spec admits n arguments.
 func (f *function) accepts(n int) bool {
-	if n == 0 {
-		args, _, _ := strings.Cut(f.spec, ":")
-		return args == "" || len(args) == 2 && args[1] == '*'
+	args, _, _ := strings.Cut(f.spec, ":")
+	if letters, repeats := strings.CutSuffix(args, "*"); repeats { // "ss*" is one s and then any number more
+		return n >= len(letters)-1
 	}
-	_, ok := f.letter(0, n)
-	return ok
+	must, may, _ := strings.Cut(args, "?")
+	return n >= len(must) && n <= len(must)+len(may)
 }
