@@ -19,11 +19,7 @@ const (
 )
 
 func isPlainInteger(ft *tipb.FieldType) bool {
-	switch ft.Tp {
-	case column.TypeTiny, column.TypeShort, column.TypeInt24, column.TypeLong, column.TypeLongLong:
-		return true
-	}
-	return false
+	return ft.Tp == column.TypeLongLong || narrowBits(ft.Tp) > 0
 }
 
 // chooseFastPaths sets unchanged and fast for the frequent pairs of types.

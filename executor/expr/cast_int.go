@@ -3,6 +3,7 @@ package expr
 import (
 	"math"
 	"math/bits"
+	"strconv"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -18,22 +19,22 @@ func castFromNumbers() functions {
 		tipb.ScalarFuncSig_CastIntAsReal:     {spec: "i:r", total: true, bind: bindIntAsReal},
 		tipb.ScalarFuncSig_CastIntAsString:   {spec: "i:s", row: castIntAsString},
 		tipb.ScalarFuncSig_CastIntAsDecimal:  {spec: "i:d", bind: bindIntAsDecimal},
-		tipb.ScalarFuncSig_CastIntAsTime:     {spec: "i:t", row: castIntAsTime},
-		tipb.ScalarFuncSig_CastIntAsDuration: {spec: "i:u", row: castIntAsDuration},
+		tipb.ScalarFuncSig_CastIntAsTime:     {spec: "i:t", row: castIntAsTemporal},
+		tipb.ScalarFuncSig_CastIntAsDuration: {spec: "i:u", row: castIntAsTemporal},
 
 		tipb.ScalarFuncSig_CastRealAsInt:      {spec: "r:i", row: castRealAsInt},
 		tipb.ScalarFuncSig_CastRealAsReal:     {spec: "r:r", row: castRealAsReal},
 		tipb.ScalarFuncSig_CastRealAsString:   {spec: "r:s", row: castRealAsString},
 		tipb.ScalarFuncSig_CastRealAsDecimal:  {spec: "r:d", row: castRealAsDecimal},
-		tipb.ScalarFuncSig_CastRealAsTime:     {spec: "r:t", row: castRealAsTime},
-		tipb.ScalarFuncSig_CastRealAsDuration: {spec: "r:u", row: castRealAsDuration},
+		tipb.ScalarFuncSig_CastRealAsTime:     {spec: "r:t", row: castRealAsTemporal},
+		tipb.ScalarFuncSig_CastRealAsDuration: {spec: "r:u", row: castRealAsTemporal},
 
 		tipb.ScalarFuncSig_CastDecimalAsInt:      {spec: "d:i", bind: bindDecimalAsInt},
 		tipb.ScalarFuncSig_CastDecimalAsReal:     {spec: "d:r", bind: bindDecimalAsReal},
 		tipb.ScalarFuncSig_CastDecimalAsString:   {spec: "d:s", row: castDecimalAsString},
 		tipb.ScalarFuncSig_CastDecimalAsDecimal:  {spec: "d:d", bind: bindCastDecimal},
-		tipb.ScalarFuncSig_CastDecimalAsTime:     {spec: "d:t", row: castDecimalAsTime},
-		tipb.ScalarFuncSig_CastDecimalAsDuration: {spec: "d:u", row: castDecimalAsDuration},
+		tipb.ScalarFuncSig_CastDecimalAsTime:     {spec: "d:t", row: castDecimalAsTemporal},
+		tipb.ScalarFuncSig_CastDecimalAsDuration: {spec: "d:u", row: castDecimalAsTemporal},
 	}
 }
 
@@ -123,33 +124,21 @@ func bindIntAsDecimal(f *frame) (kernel, error) {
 		return slow, nil
 	}
 	f.words = newNarrowOp(nil, pow10(scale), 1)
-	if wide := widened(column.KindOf(ft), pow10(scale)); wide != nil {
-		return wide, nil
-	}
-	return slow, nil
+	return widened(column.KindOf(ft), pow10(scale), slow), nil
 }
 
 // intDigits is how many digits integers may have. Those of a column are of its type; what a function gives is less certain.
 func intDigits(n node) int {
-	if _, ok := n.(*columnNode); ok {
-		switch n.typ().Tp {
-		case column.TypeTiny:
-			return 3
-		case column.TypeShort:
-			return 5
-		case column.TypeInt24:
-			return 8
-		case column.TypeLong:
-			return 10
-		}
+	if bits := narrowBits(n.typ().Tp); bits > 0 && isColumn(n) {
+		return len(strconv.FormatInt(1<<bits, 10))
 	}
 	return 19
 }
 
-// widened multiplies by a power of ten, for results of a kind that has room for all of them; nil: there is no such loop.
+// widened multiplies by a power of ten, for results of a kind that has room for all of them. A kind without such a loop gets slow.
 //
 //go:noinline
-func widened(to column.Kind, factor int64) kernel {
+func widened(to column.Kind, factor int64, slow kernel) kernel {
 	switch to {
 	case column.Decimal64:
 		return func(f *frame, rows rowset) error {
@@ -168,7 +157,7 @@ func widened(to column.Kind, factor int64) kernel {
 			return nil
 		}
 	}
-	return nil
+	return slow
 }
 
 func castIntAsDecimal(f *frame, i int) error { return f.castDec(i, f.a[0].intAsDecimal(i)) }
@@ -214,17 +203,30 @@ func bindCastDecimal(f *frame) (kernel, error) {
 	if ka := column.KindOf(from); ka == column.Decimal256 || step > 18 || ints < 0 || column.IsUnsigned(to) {
 		return slow, nil
 	}
-	if wide := widened(column.KindOf(to), pow10(step)); wide != nil {
-		return wide, nil
-	}
-	return slow, nil
+	return widened(column.KindOf(to), pow10(step), slow), nil
 }
 
-func castIntAsTime(f *frame, i int) error {
-	if f.a[0].kind == column.Uint64 && f.a[0].int(i) < 0 {
-		return f.nullTime(i, badDatetime([]byte(f.a[0].intText(i))))
+// castsToDuration reports whether a cast to a temporal type is to TIME, and not to a date.
+func (f *frame) castsToDuration() bool { return f.expr.FieldType.Tp == column.TypeDuration }
+
+// notTemporal makes row i NULL because text is no value of the result's temporal type.
+func (f *frame) notTemporal(i int, text []byte) error {
+	if f.castsToDuration() {
+		return f.nullTime(i, truncatedWrong("time", text))
 	}
-	t, err := value.TimeFromNumber(f.a[0].int(i), f.castTimeMode())
+	return f.nullTime(i, badDatetime(text))
+}
+
+func castIntAsTemporal(f *frame, i int) error {
+	x := f.a[0].int(i)
+	if f.a[0].kind == column.Uint64 && x < 0 {
+		return f.notTemporal(i, []byte(f.a[0].intText(i)))
+	}
+	if f.castsToDuration() {
+		d, err := value.DurationFromNumber(x)
+		return f.putDur(i, d, err)
+	}
+	t, err := value.TimeFromNumber(x, f.castTimeMode())
 	return f.putTime(i, t, err)
 }
 
@@ -255,51 +257,31 @@ func (f *frame) nullTime(i int, err *value.Error) error {
 // putTime stores a time that a conversion gave, brought to the result's type. With an error a zero time becomes NULL;
 // another is the valid part of its source.
 func (f *frame) putTime(i int, t value.Time, err error) error {
-	ft := f.expr.FieldType
-	if err != nil {
-		failure, ok := err.(*value.Error)
-		if !ok {
-			return err
-		}
-		if t.IsZero() {
-			return f.nullTime(i, failure)
-		}
-		if err := f.ctx.truncated(failure); err != nil {
-			return err
-		}
-	}
+	ft, partial := f.expr.FieldType, !t.IsZero()
 	if ft.Tp == column.TypeDate { // the last half second of a day is of that day
 		t = t.DateOnly()
 	}
 	f.out.i64[i] = int64(t.Round(fsp(ft)))
-	return nil
+	return f.conversionError(i, err, partial)
 }
 
 // putDur is putTime for durations. A value beyond the bound is clamped, one with an error that is not partial is NULL.
 func (f *frame) putDur(i int, d value.Duration, err error) error {
-	if err != nil {
-		failure, ok := err.(*value.Error)
-		if !ok {
-			return err
-		}
-		if !failure.Partial {
-			return f.nullTime(i, failure)
-		}
-		if err := f.ctx.truncated(failure); err != nil {
-			return err
-		}
-	}
 	d, _ = d.Round(fsp(f.expr.FieldType)).Clamp()
 	f.out.i64[i] = int64(d)
-	return nil
+	return f.conversionError(i, err, value.IsPartial(err))
 }
 
-func castIntAsDuration(f *frame, i int) error {
-	if f.a[0].kind == column.Uint64 && f.a[0].int(i) < 0 {
-		return f.nullTime(i, truncatedWrong("time", []byte(f.a[0].intText(i))))
+// conversionError deals with the error, if any, that came with the time at row i. Only a partial value stays.
+func (f *frame) conversionError(i int, err error, partial bool) error {
+	switch failure, ok := err.(*value.Error); {
+	case !ok:
+		return err
+	case partial:
+		return f.ctx.truncated(failure)
+	default:
+		return f.nullTime(i, failure)
 	}
-	d, err := value.DurationFromNumber(f.a[0].int(i))
-	return f.putDur(i, d, err)
 }
 
 // realToInt rounds to the nearest integer, halves to even as MySQL's rint does; clamped tells that it did not fit.
@@ -364,28 +346,18 @@ func (f *frame) realAsDec(i int, x float64) error {
 	return f.castDec(i, d)
 }
 
-func castRealAsTime(f *frame, i int) error {
-	d, err := value.DecimalFromFloat64(f.a[0].real(i))
+func castRealAsTemporal(f *frame, i int) error {
+	x, err := value.DecimalFromFloat64(f.a[0].real(i))
 	if err != nil {
-		return f.nullTime(i, badDatetime(f.a[0].realText(i)))
+		return f.notTemporal(i, f.a[0].realText(i))
 	}
-	t, err := value.TimeFromDecimal(d, readFsp(f.expr.FieldType), f.castTimeMode())
-	return f.putTime(i, t, err)
+	return f.decAsTemporal(i, x)
 }
 
 func (v *vec) realText(i int) []byte { return doubleText(v.real(i)) }
 
 func doubleText(x float64) []byte {
 	return datum.AppendFloat(nil, x, &tipb.FieldType{Tp: column.TypeDouble, Decimal: -1})
-}
-
-func castRealAsDuration(f *frame, i int) error {
-	d, err := value.DecimalFromFloat64(f.a[0].real(i))
-	if err != nil {
-		return f.nullTime(i, truncatedWrong("time", f.a[0].realText(i)))
-	}
-	t, err := value.DurationFromDecimal(d, fsp(f.expr.FieldType))
-	return f.putDur(i, t, err)
 }
 
 func bindDecimalAsInt(f *frame) (kernel, error) {
@@ -439,12 +411,13 @@ func castDecimalAsString(f *frame, i int) error {
 	return f.endCast(i)
 }
 
-func castDecimalAsTime(f *frame, i int) error {
-	t, err := value.TimeFromDecimal(f.a[0].dec(i), readFsp(f.expr.FieldType), f.castTimeMode())
-	return f.putTime(i, t, err)
-}
+func castDecimalAsTemporal(f *frame, i int) error { return f.decAsTemporal(i, f.a[0].dec(i)) }
 
-func castDecimalAsDuration(f *frame, i int) error {
-	d, err := value.DurationFromDecimal(f.a[0].dec(i), fsp(f.expr.FieldType))
-	return f.putDur(i, d, err)
+func (f *frame) decAsTemporal(i int, x value.Decimal) error {
+	if f.castsToDuration() {
+		d, err := value.DurationFromDecimal(x, fsp(f.expr.FieldType))
+		return f.putDur(i, d, err)
+	}
+	t, err := value.TimeFromDecimal(x, readFsp(f.expr.FieldType), f.castTimeMode())
+	return f.putTime(i, t, err)
 }

@@ -26,8 +26,8 @@ func castJSON() functions {
 		tipb.ScalarFuncSig_CastJsonAsInt:      {spec: "j:i", row: castJSONAsInt},
 		tipb.ScalarFuncSig_CastJsonAsReal:     {spec: "j:r", row: castJSONAsReal},
 		tipb.ScalarFuncSig_CastJsonAsDecimal:  {spec: "j:d", row: castJSONAsDecimal},
-		tipb.ScalarFuncSig_CastJsonAsTime:     {spec: "j:t", row: castJSONAsTime},
-		tipb.ScalarFuncSig_CastJsonAsDuration: {spec: "j:u", row: castJSONAsDuration},
+		tipb.ScalarFuncSig_CastJsonAsTime:     {spec: "j:t", row: castJSONAsTemporal},
+		tipb.ScalarFuncSig_CastJsonAsDuration: {spec: "j:u", row: castJSONAsTemporal},
 	}
 }
 
@@ -196,36 +196,21 @@ func castJSONAsDecimal(f *frame, i int) error {
 	}
 }
 
-// castJSONAsTime and castJSONAsDuration read strings, and the text of date and time values; the rest is NULL.
-func castJSONAsTime(f *frame, i int) error {
-	text, ok, err := f.timeText(i)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return f.notTime(i, badDatetime(text))
-	}
-	return f.textAsTime(i, text)
-}
-
-func castJSONAsDuration(f *frame, i int) error {
-	text, ok, err := f.timeText(i)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return f.notTime(i, truncatedWrong("time", text))
-	}
-	return f.textAsDur(i, text)
-}
-
-// timeText is the text of a document that may be a time; ok is false for the other types.
-func (f *frame) timeText(i int) (text []byte, ok bool, err error) {
+// castJSONAsTemporal reads strings, and the text of date and time values; the rest is NULL.
+func castJSONAsTemporal(f *frame, i int) error {
 	doc := f.a[0].str(i)
-	if text, err = value.UnquoteJSON(nil, doc); err != nil {
-		return nil, false, err
+	switch text, err := value.UnquoteJSON(nil, doc); {
+	case err != nil:
+		return err
+	case !mayBeTime(doc) && f.ctx.has(mysqlJSONErrors):
+		return f.nullTime(i, value.Errorf(3156, "Invalid JSON value for CAST to DATE/TIME/DATETIME/TIMESTAMP"))
+	case !mayBeTime(doc):
+		return f.notTemporal(i, text) // TiKV's warning
+	case f.castsToDuration():
+		return f.textAsDur(i, text)
+	default:
+		return f.textAsTime(i, text)
 	}
-	return text, mayBeTime(doc), nil
 }
 
 // mayBeTime reports whether a document is a string, a date or a time.
@@ -235,14 +220,6 @@ func mayBeTime(doc []byte) bool {
 		return true
 	}
 	return false
-}
-
-// notTime makes row i NULL because its document is not a time. err is TiKV's warning.
-func (f *frame) notTime(i int, err *value.Error) error {
-	if f.ctx.has(mysqlJSONErrors) {
-		err = value.Errorf(3156, "Invalid JSON value for CAST to DATE/TIME/DATETIME/TIMESTAMP")
-	}
-	return f.nullTime(i, err)
 }
 
 // invalidArgument turns the error of a text that is not JSON into MySQL's error for an argument of a function.

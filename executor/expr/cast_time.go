@@ -18,19 +18,21 @@ func castFromTimes() functions {
 		tipb.ScalarFuncSig_CastTimeAsDuration: {spec: "t:u", bind: bindTimeAsDuration},
 
 		tipb.ScalarFuncSig_CastDurationAsInt:      {spec: "u:i", row: castDurationAsInt},
-		tipb.ScalarFuncSig_CastDurationAsReal:     {spec: "u:r", row: castDurationAsReal},
+		tipb.ScalarFuncSig_CastDurationAsReal:     {spec: "u:r", row: castTimeAsReal},
 		tipb.ScalarFuncSig_CastDurationAsString:   {spec: "u:s", row: castDurationAsString},
-		tipb.ScalarFuncSig_CastDurationAsDecimal:  {spec: "u:d", row: castDurationAsDecimal},
+		tipb.ScalarFuncSig_CastDurationAsDecimal:  {spec: "u:d", row: castTimeAsDecimal},
 		tipb.ScalarFuncSig_CastDurationAsTime:     {spec: "u:t", row: castDurationAsTime, volatile: true},
 		tipb.ScalarFuncSig_CastDurationAsDuration: {spec: "u:u", row: castDurationAsDuration},
 	}
 }
 
+// timeDecimal is the date or duration at row i as a number.
 func (f *frame) timeDecimal(i int) value.Decimal {
+	if f.args[0].Tp == column.TypeDuration {
+		return f.a[0].dur(i).Decimal(fsp(f.args[0]))
+	}
 	return f.a[0].time(i).Decimal(byte(f.args[0].Tp), fsp(f.args[0]))
 }
-
-func (f *frame) durDecimal(i int) value.Decimal { return f.a[0].dur(i).Decimal(fsp(f.args[0])) }
 
 func castTimeAsInt(f *frame, i int) error {
 	f.out.i64[i] = f.a[0].time(i).Round(0).Number(byte(f.args[0].Tp))
@@ -67,17 +69,10 @@ func castDurationAsInt(f *frame, i int) error {
 	return nil
 }
 
-func castDurationAsReal(f *frame, i int) error {
-	f.setReal(i, f.durDecimal(i).Float64())
-	return nil
-}
-
 func castDurationAsString(f *frame, i int) error {
 	f.out.data = f.a[0].dur(i).Append(f.out.data, fsp(f.args[0]))
 	return f.endCast(i)
 }
-
-func castDurationAsDecimal(f *frame, i int) error { return f.castDec(i, f.durDecimal(i)) }
 
 // castDurationAsTime puts the time of day on the statement's date.
 func castDurationAsTime(f *frame, i int) error {
