@@ -139,15 +139,7 @@ func (f *Filter) ApplyLoading(b column.Batch, from Loader) ([]int32, error) {
 	if f.never || b.Len() == 0 {
 		return []int32{}, nil
 	}
-	f.in = input{cols: b.Cols, rowset: rowset{sel: b.Sel, n: b.Rows}}
-	if from != nil {
-		f.in.load = func(col int, encoded bool) error {
-			if encoded {
-				return from.LoadEncoded(col, f.in.sel)
-			}
-			return from.Load(col, f.in.sel)
-		}
-	}
+	f.in = input{cols: b.Cols, rowset: rowset{sel: b.Sel, n: b.Rows}, from: from, wanted: &f.in.rowset}
 	for k := range f.conds {
 		buf := &f.rows[k%2]
 		*buf = resize(*buf, b.Len())

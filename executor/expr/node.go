@@ -41,12 +41,13 @@ func (r rowset) at(k int) int {
 type input struct {
 	cols []arrow.Array
 	rowset
-	load func(col int, encoded bool) error // fills cols where they are nil, or encoded and not to be; nil: none needs it
+	from   Loader  // fills cols where they are nil, or encoded and not to be; nil: none needs it
+	wanted *rowset // the rows that from has to fill: those of the input that this one is narrowed from
 }
 
 // on is the same batch narrowed to sel.
 func (in *input) on(sel []int32) *input {
-	return &input{cols: in.cols, rowset: rowset{sel: sel, n: in.n}, load: in.load}
+	return &input{cols: in.cols, rowset: rowset{sel: sel, n: in.n}, from: in.from, wanted: in.wanted}
 }
 
 // column is column i of the batch, encoded only if no plain one is to be had.
@@ -54,8 +55,8 @@ func (in *input) column(i int) (arrow.Array, error) {
 	if i >= len(in.cols) {
 		return nil, fmt.Errorf("expr: column %d of a batch with %d columns", i, len(in.cols))
 	}
-	if in.load != nil && (in.cols[i] == nil || column.IsEncoded(in.cols[i])) {
-		if err := in.load(i, false); err != nil {
+	if in.from != nil && (in.cols[i] == nil || column.IsEncoded(in.cols[i])) {
+		if err := in.from.Load(i, in.wanted.sel); err != nil {
 			return nil, err
 		}
 	}
@@ -64,8 +65,8 @@ func (in *input) column(i int) (arrow.Array, error) {
 
 // encoded is column i of the batch if it is encoded, else nil.
 func (in *input) encoded(i int) (column.Encoded, error) {
-	if i < len(in.cols) && in.cols[i] == nil && in.load != nil {
-		if err := in.load(i, true); err != nil {
+	if i < len(in.cols) && in.cols[i] == nil && in.from != nil {
+		if err := in.from.LoadEncoded(i, in.wanted.sel); err != nil {
 			return nil, err
 		}
 	}
@@ -322,8 +323,8 @@ type program struct {
 	row  column.RowView // results of one row
 	root node
 	in   input
-	load func(col int, encoded bool) error // see input
-	flat vec                               // a constant spread over rows
+	from Loader // see input
+	flat vec    // a constant spread over rows
 
 	guard *lifetime.Guard // nil unless invariants are enabled
 }
@@ -332,17 +333,10 @@ var _ Expr = (*program)(nil)
 
 func (p *program) Type() *tipb.FieldType { return p.root.typ() }
 
-func (p *program) LoadFrom(from Loader) {
-	p.load = func(col int, encoded bool) error {
-		if encoded {
-			return from.LoadEncoded(col, p.in.sel)
-		}
-		return from.Load(col, p.in.sel)
-	}
-}
+func (p *program) LoadFrom(from Loader) { p.from = from }
 
 func (p *program) begin(b column.Batch) {
-	p.in = input{cols: b.Cols, rowset: rowset{sel: b.Sel, n: b.Rows}, load: p.load}
+	p.in = input{cols: b.Cols, rowset: rowset{sel: b.Sel, n: b.Rows}, from: p.from, wanted: &p.in.rowset}
 }
 
 func (p *program) EvalEncoded(b column.Batch) (arrow.Array, error) {
