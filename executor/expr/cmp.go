@@ -31,22 +31,17 @@ func (op compareOp) flip() compareOp { return op&opEQ | op>>2&1 | op&1<<2 }
 // compareFunctions has LT ... NullEQ for every evaluation type.
 func compareFunctions() functions {
 	out := functions{}
-	ops := map[tipb.ScalarFuncSig]compareOp{
-		tipb.ScalarFuncSig_LTInt: opLT, tipb.ScalarFuncSig_LEInt: opLE, tipb.ScalarFuncSig_GTInt: opGT,
-		tipb.ScalarFuncSig_GEInt: opGE, tipb.ScalarFuncSig_EQInt: opEQ, tipb.ScalarFuncSig_NEInt: opNE,
-	}
-	// The signatures of one operator stand in the order int, real, decimal, string, time, duration, JSON.
-	for k, letter := range "irdstuj" {
-		spec := string([]rune{letter, letter}) + ":i"
-		for first, op := range ops {
-			out[first+tipb.ScalarFuncSig(k)] = function{spec: spec, total: letter != 'j', build: op.build}
+	add := func(typ, letter string) {
+		spec := letter + letter + ":i"
+		for name, op := range map[string]compareOp{"LT": opLT, "LE": opLE, "GT": opGT, "GE": opGE, "EQ": opEQ, "NE": opNE} {
+			addNamed(out, name+typ, function{spec: spec, total: letter != "j" && letter != "v", build: op.build})
 		}
-		out[tipb.ScalarFuncSig_NullEQInt+tipb.ScalarFuncSig(k)] = function{spec: spec, nulls: true, bind: bindNullEQ}
+		addNamed(out, "NullEQ"+typ, function{spec: spec, nulls: true, bind: bindNullEQ})
 	}
-	for name, op := range map[string]compareOp{"LT": opLT, "LE": opLE, "GT": opGT, "GE": opGE, "EQ": opEQ, "NE": opNE} {
-		addNamed(out, name+"VectorFloat32", function{spec: "vv:i", build: op.build})
+	for typ, letter := range sigTypes {
+		add(typ, letter)
 	}
-	addNamed(out, "NullEQVectorFloat32", function{spec: "vv:i", nulls: true, bind: bindNullEQ})
+	add("VectorFloat32", "v")
 	return out
 }
 

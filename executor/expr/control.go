@@ -10,20 +10,13 @@ import (
 // controlFunctions choose one of their arguments row by row. Every argument is evaluated only on the rows that need it.
 func controlFunctions() functions {
 	out := functions{}
-	add := func(letter string, ifNull, ifSig, caseWhen, coalesce tipb.ScalarFuncSig) {
-		out[ifNull] = function{spec: letter + letter + ":" + letter, build: buildCoalesce}
-		out[ifSig] = function{spec: "i" + letter + letter + ":" + letter, build: buildCase}
-		out[coalesce] = function{spec: letter + "*:" + letter, build: buildCoalesce}
+	for typ, letter := range sigTypes {
+		addNamed(out, "IfNull"+typ, function{spec: letter + letter + ":" + letter, build: buildCoalesce})
+		addNamed(out, "If"+typ, function{spec: "i" + letter + letter + ":" + letter, build: buildCase})
+		addNamed(out, "Coalesce"+typ, function{spec: letter + "*:" + letter, build: buildCoalesce})
 		// WHEN and THEN alternate, which a spec cannot say: buildCase looks itself.
-		out[caseWhen] = function{spec: "x*:" + letter, build: buildCase}
+		addNamed(out, "CaseWhen"+typ, function{spec: "x*:" + letter, build: buildCase})
 	}
-	add("i", tipb.ScalarFuncSig_IfNullInt, tipb.ScalarFuncSig_IfInt, tipb.ScalarFuncSig_CaseWhenInt, tipb.ScalarFuncSig_CoalesceInt)
-	add("r", tipb.ScalarFuncSig_IfNullReal, tipb.ScalarFuncSig_IfReal, tipb.ScalarFuncSig_CaseWhenReal, tipb.ScalarFuncSig_CoalesceReal)
-	add("d", tipb.ScalarFuncSig_IfNullDecimal, tipb.ScalarFuncSig_IfDecimal, tipb.ScalarFuncSig_CaseWhenDecimal, tipb.ScalarFuncSig_CoalesceDecimal)
-	add("s", tipb.ScalarFuncSig_IfNullString, tipb.ScalarFuncSig_IfString, tipb.ScalarFuncSig_CaseWhenString, tipb.ScalarFuncSig_CoalesceString)
-	add("t", tipb.ScalarFuncSig_IfNullTime, tipb.ScalarFuncSig_IfTime, tipb.ScalarFuncSig_CaseWhenTime, tipb.ScalarFuncSig_CoalesceTime)
-	add("u", tipb.ScalarFuncSig_IfNullDuration, tipb.ScalarFuncSig_IfDuration, tipb.ScalarFuncSig_CaseWhenDuration, tipb.ScalarFuncSig_CoalesceDuration)
-	add("j", tipb.ScalarFuncSig_IfNullJson, tipb.ScalarFuncSig_IfJson, tipb.ScalarFuncSig_CaseWhenJson, tipb.ScalarFuncSig_CoalesceJson)
 	return out
 }
 

@@ -17,18 +17,11 @@ func extremeFunctions() functions {
 		tipb.ScalarFuncSig_GreatestCmpStringAsDate: {spec: "s*:s", row: textTimeRow(1, column.TypeDate)},
 		tipb.ScalarFuncSig_LeastCmpStringAsDate:    {spec: "s*:s", row: textTimeRow(-1, column.TypeDate)},
 	}
-	for sign, sigs := range map[int]map[tipb.ScalarFuncSig]string{
-		1: {tipb.ScalarFuncSig_GreatestInt: "i", tipb.ScalarFuncSig_GreatestReal: "r", tipb.ScalarFuncSig_GreatestDecimal: "d",
-			tipb.ScalarFuncSig_GreatestString: "s", tipb.ScalarFuncSig_GreatestTime: "t", tipb.ScalarFuncSig_GreatestDate: "t",
-			tipb.ScalarFuncSig_GreatestDuration: "u"},
-		-1: {tipb.ScalarFuncSig_LeastInt: "i", tipb.ScalarFuncSig_LeastReal: "r", tipb.ScalarFuncSig_LeastDecimal: "d",
-			tipb.ScalarFuncSig_LeastString: "s", tipb.ScalarFuncSig_LeastTime: "t", tipb.ScalarFuncSig_LeastDate: "t",
-			tipb.ScalarFuncSig_LeastDuration: "u"},
-	} {
-		for sig, letter := range sigs {
-			out[sig] = function{spec: letter + letter + "*:" + letter, cheap: true, bind: func(f *frame) (kernel, error) {
-				return bindExtreme(f, sign)
-			}}
+	types := map[string]string{"Int": "i", "Real": "r", "Decimal": "d", "String": "s", "Time": "t", "Date": "t", "Duration": "u"}
+	for name, sign := range map[string]int{"Greatest": 1, "Least": -1} {
+		bind := func(f *frame) (kernel, error) { return bindExtreme(f, sign) }
+		for typ, letter := range types {
+			addNamed(out, name+typ, function{spec: letter + letter + "*:" + letter, cheap: true, bind: bind})
 		}
 	}
 	return out

@@ -14,12 +14,8 @@ import (
 
 func inFunctions() functions {
 	out := functions{}
-	for letter, sig := range map[string]tipb.ScalarFuncSig{
-		"i": tipb.ScalarFuncSig_InInt, "r": tipb.ScalarFuncSig_InReal, "d": tipb.ScalarFuncSig_InDecimal,
-		"s": tipb.ScalarFuncSig_InString, "t": tipb.ScalarFuncSig_InTime, "u": tipb.ScalarFuncSig_InDuration,
-		"j": tipb.ScalarFuncSig_InJson,
-	} {
-		out[sig] = function{spec: letter + letter + "*:i", nulls: true, build: buildIn}
+	for typ, letter := range sigTypes {
+		addNamed(out, "In"+typ, function{spec: letter + letter + "*:i", nulls: true, build: buildIn})
 	}
 	return out
 }

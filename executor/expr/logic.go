@@ -31,12 +31,8 @@ func logicFunctions() functions {
 		out[sig] = function{spec: letter + ":i", row: truthRow(false), build: buildNot}
 	}
 	addTruthTests(out)
-	for letter, sig := range map[string]tipb.ScalarFuncSig{
-		"i": tipb.ScalarFuncSig_IntIsNull, "r": tipb.ScalarFuncSig_RealIsNull, "d": tipb.ScalarFuncSig_DecimalIsNull,
-		"s": tipb.ScalarFuncSig_StringIsNull, "t": tipb.ScalarFuncSig_TimeIsNull,
-		"u": tipb.ScalarFuncSig_DurationIsNull, "j": tipb.ScalarFuncSig_JsonIsNull,
-	} {
-		out[sig] = function{spec: letter + ":i", build: buildNullTest}
+	for typ, letter := range sigTypes {
+		addNamed(out, typ+"IsNull", function{spec: letter + ":i", build: buildNullTest})
 	}
 	return out
 }
@@ -52,17 +48,11 @@ func buildNot(s *callSite) (node, error) {
 
 // addTruthTests has IS TRUE and IS FALSE, which turn NULL to 0, and the variants that keep it.
 func addTruthTests(out functions) {
-	for k, letter := range []string{"i", "r", "d"} {
-		step := tipb.ScalarFuncSig(k)
-		for _, t := range []struct {
-			first    tipb.ScalarFuncSig
-			want     bool
-			withNull bool
-		}{
-			{tipb.ScalarFuncSig_IntIsTrue, true, false}, {tipb.ScalarFuncSig_IntIsFalse, false, false},
-			{tipb.ScalarFuncSig_IntIsTrueWithNull, true, true}, {tipb.ScalarFuncSig_IntIsFalseWithNull, false, true},
-		} {
-			out[t.first+step] = function{spec: letter + ":i", nulls: !t.withNull, row: truthRow(t.want)}
+	for _, typ := range []string{"Int", "Real", "Decimal"} {
+		spec := sigTypes[typ] + ":i"
+		for name, want := range map[string]bool{"IsTrue": true, "IsFalse": false} {
+			addNamed(out, typ+name, function{spec: spec, nulls: true, row: truthRow(want)})
+			addNamed(out, typ+name+"WithNull", function{spec: spec, row: truthRow(want)})
 		}
 	}
 }

@@ -27,6 +27,9 @@ type function struct {
 // functions is one family's table.
 type functions map[tipb.ScalarFuncSig]function
 
+// sigTypes maps the names that types have in tipb's signatures, such as LTInt and IntIsNull, to their letters in a spec.
+var sigTypes = map[string]string{"Int": "i", "Real": "r", "Decimal": "d", "String": "s", "Time": "t", "Duration": "u", "Json": "j"}
+
 // families are the tables of all functions; no signature is in two of them.
 func families() []functions {
 	return []functions{
