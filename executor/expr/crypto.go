@@ -37,9 +37,7 @@ func cryptoFunctions() functions {
 
 // putHex stores bytes as lower-case hexadecimal digits.
 func (f *frame) putHex(i int, b []byte) error {
-	f.out.data = hex.AppendEncode(f.out.data, b)
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, hex.AppendEncode(f.out.data, b))
 }
 
 func sha2Row(f *frame, i int) error {
@@ -73,9 +71,7 @@ func passwordRow(f *frame, i int) error {
 	}
 	first := sha1.Sum(s)
 	second := sha1.Sum(first[:])
-	f.out.data = appendHex(append(f.out.data, '*'), second[:])
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, appendHex(append(f.out.data, '*'), second[:]))
 }
 
 // compressRow is the length, four bytes little-endian, and a zlib stream; a stream that ends with a space gets a dot, as

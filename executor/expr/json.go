@@ -63,13 +63,7 @@ func (f *frame) extractOne(i int) error {
 		return f.extract(i)
 	}
 	data, ok, err := value.AppendJSONAt(f.out.data, f.a[0].str(i), path)
-	if err != nil || !ok {
-		f.out.setNull(i)
-		return err
-	}
-	f.out.data = data
-	f.out.end(i)
-	return nil
+	return f.putFound(i, data, ok, err)
 }
 
 func (f *frame) extract(i int) error {
@@ -102,9 +96,7 @@ func jsonUnquoteRow(f *frame, i int) error {
 }
 
 func jsonQuoteRow(f *frame, i int) error {
-	f.out.data = value.AppendJSONQuoted(f.out.data, f.a[0].str(i))
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, value.AppendJSONQuoted(f.out.data, f.a[0].str(i)))
 }
 
 func jsonTypeRow(f *frame, i int) error {

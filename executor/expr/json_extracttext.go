@@ -51,12 +51,6 @@ func extractFromText(path *value.JSONPath) rowFn {
 		if err = cmp.Or(meter.finish(), err); err != nil {
 			return f.ctx.invalidArgument(err)
 		}
-		if !ok {
-			f.out.setNull(i)
-			return nil
-		}
-		f.out.data = data
-		f.out.end(i)
-		return nil
+		return f.putFound(i, data, ok, nil)
 	}
 }

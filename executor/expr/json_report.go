@@ -92,12 +92,7 @@ func jsonPrettyRow(f *frame, i int) error {
 		return tooLarge()
 	}
 	out, err := appendPretty(slices.Grow(f.out.data, size), doc, 0)
-	if err != nil {
-		return err
-	}
-	f.out.data = out
-	f.out.end(i)
-	return nil
+	return f.putFound(i, out, true, err)
 }
 
 // prettyPadding returns the number of bytes that appendPretty writes around the elements. It can far exceed the document's size.

@@ -54,23 +54,12 @@ func hasLimit(ft *tipb.FieldType) bool {
 
 func unquoteDocRow(f *frame, i int) error {
 	out, err := value.UnquoteJSON(f.out.data, f.a[0].str(i))
-	if err != nil {
-		return err
-	}
-	f.out.data = out
-	f.out.end(i)
-	return nil
+	return f.putFound(i, out, true, err)
 }
 
 func unquoteAtPath(path *value.JSONPath) rowFn {
 	return func(f *frame, i int) error {
 		out, ok, err := value.UnquoteJSONAt(f.out.data, f.a[0].str(i), path)
-		if err != nil || !ok {
-			f.out.setNull(i)
-			return err
-		}
-		f.out.data = out
-		f.out.end(i)
-		return nil
+		return f.putFound(i, out, ok, err)
 	}
 }

@@ -72,9 +72,7 @@ func inetNtoaRow(f *frame, i int) error {
 	}
 	var b [4]byte
 	binary.BigEndian.PutUint32(b[:], uint32(n))
-	f.out.data = netip.AddrFrom4(b).AppendTo(f.out.data)
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, netip.AddrFrom4(b).AppendTo(f.out.data))
 }
 
 // parseAddr reads an address without zone.
@@ -96,9 +94,7 @@ func inet6NtoaRow(f *frame, i int) error {
 	if !ok {
 		return f.wrongValue(i, "string", f.a[0].str(i), "inet6_ntoa")
 	}
-	f.out.data = a.AppendTo(f.out.data)
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, a.AppendTo(f.out.data))
 }
 
 func isIPv4(s []byte) bool {

@@ -508,7 +508,5 @@ func (r *regexpCall) replace(f *frame, i int) error {
 		}
 		from = r.after(s, at)
 	}
-	f.out.data = append(f.out.data, s[done:]...)
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, append(f.out.data, s[done:]...))
 }

@@ -49,9 +49,7 @@ func getVarRow(f *frame, i int) error {
 	if val.IsNull() {
 		return f.setNull(i)
 	}
-	f.out.data = val.AppendText(f.out.data, ft)
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, val.AppendText(f.out.data, ft))
 }
 
 // setVarNode implements @name := value.

@@ -72,9 +72,8 @@ func spatialConstructors() spatialFamily {
 	}
 	return spatialFamily{
 		"point": {Args: "rr", Kind: spatial.Point, row: func(c spatialCall) error {
-			c.f.out.data = spatial.AppendPoint(c.f.out.data, spatial.Plane, c.f.a[0].real(c.row), c.f.a[1].real(c.row))
-			c.f.out.end(c.row)
-			return nil
+			x, y := c.f.a[0].real(c.row), c.f.a[1].real(c.row)
+			return c.f.putAppended(c.row, spatial.AppendPoint(c.f.out.data, spatial.Plane, x, y))
 		}},
 		"linestring":                        combine("gg*", spatial.LineString),
 		"polygon":                           combine("gg*", spatial.Polygon),

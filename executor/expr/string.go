@@ -76,6 +76,22 @@ func (f *frame) put(i int, s []byte) error {
 	return nil
 }
 
+// putAppended stores what has been appended to f.out.data. data is the result of the appending.
+func (f *frame) putAppended(i int, data []byte) error {
+	f.out.data = data
+	f.out.end(i)
+	return nil
+}
+
+// putFound is putAppended for an appending that may fail, or find no value, which is NULL.
+func (f *frame) putFound(i int, data []byte, found bool, err error) error {
+	if err != nil || !found {
+		f.out.setNull(i)
+		return err
+	}
+	return f.putAppended(i, data)
+}
+
 func (f *frame) setInt(i, n int) error {
 	f.out.i64[i] = int64(n)
 	return nil
@@ -270,9 +286,7 @@ func replaceRow(f *frame, i int) error {
 		out = append(append(out, s[:at]...), to...)
 		s = s[at+len(from):]
 	}
-	f.out.data = append(out, s...)
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, append(out, s...))
 }
 
 // substringIndexRow is what stands before the count-th delimiter, or after it counting from the right.

@@ -48,7 +48,5 @@ func (f *frame) putAmount(i int, units []amountUnit, width int) error {
 	default:
 		text = strconv.AppendFloat(nil, n, 'f', 2, 64)
 	}
-	f.out.data = append(append(append(f.out.data, text...), ' '), unit.name...)
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, append(append(append(f.out.data, text...), ' '), unit.name...))
 }

@@ -21,9 +21,7 @@ func appendHex(dst, s []byte) []byte {
 }
 
 func hexRow(f *frame, i int) error {
-	f.out.data = appendHex(f.out.data, f.a[0].str(i))
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, appendHex(f.out.data, f.a[0].str(i)))
 }
 
 // radixRow writes the 64 bits of an integer as an unsigned number.
@@ -52,9 +50,7 @@ func unhexRow(f *frame, i int) error {
 	if err != nil {
 		return f.wrongValue(i, "string", f.a[0].str(i), "unhex")
 	}
-	f.out.data = out
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, out)
 }
 
 // base64Line is the length after which TO_BASE64 breaks lines.
@@ -87,12 +83,7 @@ func fromBase64Row(f *frame, i int) error {
 		return f.tooLong(i, "from_base64")
 	}
 	out, err := base64.StdEncoding.AppendDecode(f.out.data, s)
-	if err != nil {
-		return f.setNull(i)
-	}
-	f.out.data = out
-	f.out.end(i)
-	return nil
+	return f.putFound(i, out, err == nil, nil)
 }
 
 // cannotConvertBinary is the error for bytes that are not valid as text. Like MySQL's, it shows the first six.
@@ -127,7 +118,5 @@ func quoteRow(f *frame, i int) error {
 			out = append(out, c)
 		}
 	}
-	f.out.data = append(out, '\'')
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, append(out, '\''))
 }

@@ -87,9 +87,7 @@ func insertRow(binary bool) rowFn {
 		}
 		from := cutAt(s, int(pos-1), binary)
 		to := from + cutAt(s[from:], int(length), binary)
-		f.out.data = append(append(append(f.out.data, s[:from]...), insert...), s[to:]...)
-		f.out.end(i)
-		return nil
+		return f.putAppended(i, append(append(append(f.out.data, s[:from]...), insert...), s[to:]...))
 	}
 }
 

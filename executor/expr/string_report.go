@@ -120,9 +120,7 @@ func exportSetRow(f *frame, i int) error {
 
 func octStringRow(f *frame, i int) error {
 	n, _ := convRead(trimSpaces(f.a[0].str(i)), 10, false) // TiKV does not warn of an invalid number
-	f.out.data = strconv.AppendUint(f.out.data, n, 8)
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, strconv.AppendUint(f.out.data, n, 8))
 }
 
 // getFormatRow is GET_FORMAT(type, country).
@@ -183,7 +181,5 @@ func timestampAddRow(f *frame, i int) error {
 	if f.args[2].Tp == column.TypeDate && !unit.HasClock() {
 		typ = column.TypeDate
 	}
-	f.out.data = t.Append(f.out.data, typ, textFsp(t.Micro()))
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, t.Append(f.out.data, typ, textFsp(t.Micro())))
 }

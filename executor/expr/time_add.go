@@ -193,9 +193,7 @@ func (d *dateAdd) onText(f *frame, i int) error {
 	if t.Micro() != 0 {
 		digits = value.MaxFsp
 	}
-	f.out.data = t.Append(f.out.data, typ, digits)
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, t.Append(f.out.data, typ, digits))
 }
 
 // read makes a time of the first argument, and tells whether it has a time of day.
@@ -384,9 +382,7 @@ func (f *frame) putDurText(i int, d value.Duration) error {
 		}
 		d = clamped
 	}
-	f.out.data = d.Append(f.out.data, textFsp(int(d/1000%1e6)))
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, d.Append(f.out.data, textFsp(int(d/1000%1e6))))
 }
 
 // putClampedDur stores a sum, clamped to TIME's bounds with a warning.
@@ -417,9 +413,7 @@ func addTextRow(sign value.Duration) rowFn {
 			if !ok {
 				return f.nullTime(i, dateOverflow())
 			}
-			f.out.data = t.Append(f.out.data, column.TypeDatetime, textFsp(t.Micro()))
-			f.out.end(i)
-			return nil
+			return f.putAppended(i, t.Append(f.out.data, column.TypeDatetime, textFsp(t.Micro())))
 		}
 		base, ok, err := f.durationArg(0, i)
 		if !ok {

@@ -28,9 +28,7 @@ func bindDateFormat(f *frame) (kernel, error) {
 		return eachRow(func(f *frame, i int) error {
 			t, size := f.a[0].time(i)&shown, len(f.out.data)
 			if t == last && to > from {
-				f.out.data = append(f.out.data, f.out.data[from:to]...)
-				f.out.end(i)
-				return nil
+				return f.putAppended(i, append(f.out.data, f.out.data[from:to]...))
 			}
 			err := dateFormatRow(f, i)
 			last, from, to = t, size, len(f.out.data)
@@ -72,9 +70,7 @@ func dateFormatRow(f *frame, i int) error {
 	} else if !ok {
 		return f.notADay(i, t, f.args[0])
 	}
-	f.out.data = out
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, out)
 }
 
 // appendDateFormat writes t by a DATE_FORMAT pattern; ok is false where a name or week of a date that is no day is asked.
@@ -234,7 +230,5 @@ func timeFormatRow(f *frame, i int) error {
 			out = appendClockField(out, int(h), int(m), int(s), int(us), format[k])
 		}
 	}
-	f.out.data = out
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, out)
 }

@@ -124,9 +124,7 @@ func fromUnixFormatRow(f *frame, i int) error {
 	if !ok {
 		return f.setNull(i)
 	}
-	f.out.data = out
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, out)
 }
 
 func nowRow(f *frame, i int) error {
