@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -24,25 +25,25 @@ func jsonChangers() functions {
 
 // buildPairs is for functions whose arguments, after the first ones, repeat a group of types.
 func buildPairs(first, group string, row rowFn) func(s *callSite) (node, error) {
-	return func(s *callSite) (node, error) {
-		call, fn := *s, *s.fn
+	return func(s *callSite) (_ node, err error) {
 		if len(s.args) < len(first) || (len(s.args)-len(first))%len(group) != 0 {
 			return nil, value.Errorf(1582, "Incorrect parameter count in the call to native function '%s'", s.expr.Sig)
 		}
-		for k := range s.args {
-			want := group[(k+len(group)-len(first)%len(group))%len(group)]
-			if k < len(first) {
-				want = first[k]
-			}
-			var err error
-			if call.args[k], err = coerce(s.args[k], etype(want)); err != nil {
+		for k, want := range first + strings.Repeat(group, (len(s.args)-len(first))/len(group)) {
+			if s.args[k], err = coerce(s.args[k], etype(want)); err != nil {
 				return nil, err
 			}
 		}
-		fn.build, fn.row = nil, row
-		call.fn = &fn
-		return call.node()
+		return s.rowCall(row, s.args)
 	}
+}
+
+// rowCall makes the node of a call for which a build has chosen the row function and its arguments.
+func (s *callSite) rowCall(row rowFn, args []node) (node, error) {
+	call, fn := *s, *s.fn
+	fn.build, fn.row = nil, row
+	call.fn, call.args = &fn, args
+	return call.node()
 }
 
 // jsonStep is one leg of a path without wildcards: a member, or a cell counted from the first or the last.

@@ -12,8 +12,6 @@ import (
 // newExtract builds JSON_EXTRACT. If the document is parsed from text and the path is a constant list of member names, the two
 // operators are fused: only the value at the path is converted.
 func newExtract(s *callSite) (node, error) {
-	call, fn := *s, *s.fn
-	fn.build, fn.row = nil, jsonExtractRow
 	doc := s.args[0]
 	if d, ok := doc.(*dictionaryNode); ok { // the fused call is evaluated by dictionary in its place
 		doc = d.node
@@ -21,10 +19,9 @@ func newExtract(s *callSite) (node, error) {
 	cast := callOf(doc, tipb.ScalarFuncSig_CastStringAsJson)
 	parses := cast != nil && cast.ft.Flag&column.FlagParseToJSON != 0
 	if path := constantPath(s.args[1:]); parses && path != nil && path.IsMembersOnly() {
-		fn.row, call.args = extractFromText(path), cast.nums
+		return s.rowCall(extractFromText(path), cast.nums)
 	}
-	call.fn = &fn
-	return call.node()
+	return s.rowCall(jsonExtractRow, s.args)
 }
 
 // constantPath returns the path if args is one constant that is a valid path, and otherwise nil.
@@ -32,11 +29,8 @@ func constantPath(args []node) *value.JSONPath {
 	if len(args) != 1 {
 		return nil
 	}
-	text, ok := args[0].(*constNode)
-	if !ok || text.out.null(0) {
-		return nil
-	}
-	path, err := value.ParseJSONPath(text.out.str(0))
+	text, _ := constantText(args[0]) // the empty text is no path
+	path, err := value.ParseJSONPath(text)
 	if err != nil { // JSON_EXTRACT reports it for each row
 		return nil
 	}

@@ -14,16 +14,16 @@ import (
 //   - If that JSON value is in turn JSON_EXTRACT with one constant path without wildcards, as in column->>'$.path', the value is
 //     read in place from the document.
 func newUnquote(s *callSite) (node, error) {
-	call, fn := *s, *s.fn
-	fn.build, fn.row = nil, jsonUnquoteRow
-	if cast := callOf(s.args[0], tipb.ScalarFuncSig_CastJsonAsString); cast != nil && !hasLimit(cast.ft) {
-		fn.row, call.args = unquoteDocRow, cast.nums
-		if doc, path := singlePathExtract(cast.nums[0]); path != nil {
-			fn.row, call.args = unquoteAtPath(path), []node{doc}
+	cast := callOf(s.args[0], tipb.ScalarFuncSig_CastJsonAsString)
+	if cast == nil || hasLimit(cast.ft) {
+		return s.rowCall(jsonUnquoteRow, s.args)
+	}
+	if extract := callOf(cast.nums[0], tipb.ScalarFuncSig_JsonExtractSig); extract != nil {
+		if path := constantPath(extract.nums[1:]); path != nil && !path.HasWildcard() {
+			return s.rowCall(unquoteAtPath(path), extract.nums[:1])
 		}
 	}
-	call.fn = &fn
-	return call.node()
+	return s.rowCall(unquoteDocRow, cast.nums)
 }
 
 // callOf returns n as a callNode if it calls the function sig, and otherwise nil.
@@ -32,19 +32,6 @@ func callOf(n node, sig tipb.ScalarFuncSig) *callNode {
 		return c
 	}
 	return nil
-}
-
-// singlePathExtract returns the document and path of a JSON_EXTRACT with one constant path without wildcards. path is nil for any
-// other node.
-func singlePathExtract(n node) (doc node, path *value.JSONPath) {
-	extract := callOf(n, tipb.ScalarFuncSig_JsonExtractSig)
-	if extract == nil {
-		return nil, nil
-	}
-	if path = constantPath(extract.nums[1:]); path == nil || path.HasWildcard() {
-		return nil, nil
-	}
-	return extract.nums[0], path
 }
 
 // hasLimit reports whether a cast to the string type ft truncates or pads to its length.

@@ -32,13 +32,10 @@ type likeNode struct {
 
 func newLike(s *callSite, ignoreCase bool) (node, error) {
 	n := &likeNode{}
-	call, fn := *s, *s.fn
-	fn.build, fn.row = nil, func(f *frame, i int) error {
+	c, err := s.rowCall(func(f *frame, i int) error {
 		f.out.setBool(i, n.test(f, i) != n.invert)
 		return n.chars.meter.finish()
-	}
-	call.fn = &fn
-	c, err := call.node()
+	}, s.args)
 	if err != nil {
 		return nil, err
 	}

@@ -33,60 +33,51 @@ func reportFunctions() functions {
 const formatScaleMax = 30
 
 // buildFormat is FORMAT(x, decimals) of a decimal or a real.
-func buildFormat(s *callSite) (node, error) {
-	call, fn := *s, *s.fn
-	fn.build = nil
+func buildFormat(s *callSite) (_ node, err error) {
 	switch evalType(s.args[0].typ()) {
 	case etDecimal:
-		fn.row = func(f *frame, i int) error { return f.format(i, f.a[0].dec(i)) }
+		return s.rowCall(func(f *frame, i int) error { return f.format(i, f.a[0].dec(i)) }, s.args)
+	case etInt:
+		return s.rowCall(func(f *frame, i int) error { return f.format(i, f.a[0].intAsDecimal(i)) }, s.args)
 	case etReal:
-		fn.row = func(f *frame, i int) error {
-			digits := min(f.count(1, i), formatScaleMax)
-			f.group(i, value.AppendFixedFloat(nil, f.a[0].real(i), digits))
-			return nil
-		}
-	default:
-		fn.row = func(f *frame, i int) error {
-			d, _, err := value.ParseDecimal(f.a[0].str(i))
-			if err != nil {
-				return f.setNull(i)
-			}
-			return f.format(i, d)
-		}
-		var err error
-		if evalType(s.args[0].typ()) == etInt {
-			fn.row = func(f *frame, i int) error { return f.format(i, f.a[0].intAsDecimal(i)) }
-		} else if call.args[0], err = coerce(s.args[0], etString); err != nil {
-			return nil, err
-		}
+		return s.rowCall(func(f *frame, i int) error {
+			return f.group(i, value.AppendFixedFloat(nil, f.a[0].real(i), min(f.count(1, i), formatScaleMax)))
+		}, s.args)
 	}
-	call.fn = &fn
-	return call.node()
+	if s.args[0], err = coerce(s.args[0], etString); err != nil {
+		return nil, err
+	}
+	return s.rowCall(func(f *frame, i int) error {
+		d, _, err := value.ParseDecimal(f.a[0].str(i))
+		if err != nil {
+			return f.setNull(i)
+		}
+		return f.format(i, d)
+	}, s.args)
 }
 
 func (f *frame) format(i int, d value.Decimal) error {
-	f.group(i, d.Rescale(min(f.count(1, i), formatScaleMax)).Append(nil))
-	return nil
+	return f.group(i, d.Rescale(min(f.count(1, i), formatScaleMax)).Append(nil))
 }
 
 // group stores a number with separators between groups of digits.
-func (f *frame) group(i int, text []byte) {
-	style := f.style(i)
+func (f *frame) group(i int, text []byte) error {
+	style, out := f.style(i), f.out.data
 	if text[0] == '-' {
-		f.out.data = append(f.out.data, '-')
+		out = append(out, '-')
 		text = text[1:]
 	}
 	whole, frac, _ := bytes.Cut(text, []byte{'.'})
 	for k, c := range whole {
 		if k > 0 && style.separated(len(whole)-k) {
-			f.out.data = append(f.out.data, style.separator...)
+			out = append(out, style.separator...)
 		}
-		f.out.data = append(f.out.data, c)
+		out = append(out, c)
 	}
 	if len(frac) > 0 {
-		f.out.data = append(append(f.out.data, style.point...), frac...)
+		out = append(append(out, style.point...), frac...)
 	}
-	f.out.end(i)
+	return f.putAppended(i, out)
 }
 
 // exportSetRow writes one word for each bit that is set and another for each that is not, the lowest first.

@@ -57,8 +57,8 @@ func (l locateForm) bind(f *frame) (kernel, error) {
 		return f.setInt(i, from+at+1)
 	})
 	at := int(b2i(l.swapped))
-	if sub, ok := f.nums[at].(*constNode); ok && !sub.out.null(0) {
-		run = withPrefilter(run, 1-at, func() int64 { return 0 }, func() rowFilter { return c.substringFilter(sub.out.str(0)) })
+	if sub, ok := constantText(f.nums[at]); ok {
+		run = withPrefilter(run, 1-at, func() int64 { return 0 }, func() rowFilter { return c.substringFilter(sub) })
 	}
 	return run, nil
 }

@@ -18,11 +18,11 @@ func appendPadded(dst []byte, n, width int) []byte {
 // bindDateFormat has a constant pattern look at the fields of a time that it shows: rows often come in the order of time, and then most have the
 // text of the row before.
 func bindDateFormat(f *frame) (kernel, error) {
-	pattern, ok := f.nums[1].(*constNode)
-	if !ok || pattern.out.null(0) {
+	pattern, ok := constantText(f.nums[1])
+	if !ok {
 		return eachRow(dateFormatRow), nil
 	}
-	shown := ^value.Time(1<<hiddenBits(pattern.out.str(0)) - 1)
+	shown := ^value.Time(1<<hiddenBits(pattern) - 1)
 	return func(f *frame, rows rowset) error {
 		last, from, to := value.Time(0), 0, 0 // of this batch
 		return eachRow(func(f *frame, i int) error {

@@ -115,7 +115,7 @@ func (s *callSite) ignoredBits() (bits int, ok bool) {
 	case tipb.ScalarFuncSig_Minute:
 		return value.MinuteBits, true
 	case tipb.ScalarFuncSig_DateFormatSig:
-		pattern, ok := s.constantText(1)
+		pattern, ok := constantText(s.args[1])
 		return hiddenBits(pattern), ok
 	case tipb.ScalarFuncSig_ExtractDatetime:
 		return s.unitBits(0)
@@ -138,7 +138,7 @@ func (s *callSite) preservedBits() (bits int, ok bool) {
 
 // unitBits returns the longest period that divides the unit in argument k.
 func (s *callSite) unitBits(k int) (bits int, ok bool) {
-	name, _ := s.constantText(k)
+	name, _ := constantText(s.args[k])
 	unit, ok := value.ParseUnit(string(name))
 	switch unit {
 	case value.UnitMinute:
@@ -149,9 +149,9 @@ func (s *callSite) unitBits(k int) (bits int, ok bool) {
 	return value.DayBits, ok && !unit.HasClock()
 }
 
-// constantText returns argument k if it is a constant other than NULL.
-func (s *callSite) constantText(k int) (_ []byte, ok bool) {
-	c, ok := s.args[k].(*constNode)
+// constantText returns the value of a string expression if it is a constant other than NULL.
+func constantText(n node) (_ []byte, ok bool) {
+	c, ok := n.(*constNode)
 	if !ok || c.out.null(0) {
 		return nil, false
 	}
