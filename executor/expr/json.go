@@ -46,49 +46,24 @@ var jsonZero = value.JSONFromInt64(0)
 // jsonIsZero reports whether a document equals the number 0, MySQL's false.
 func jsonIsZero(doc []byte) bool { return compareJSON(doc, jsonZero) == 0 }
 
-func jsonExtractRow(f *frame, i int) error {
-	if len(f.a) == 2 {
-		return f.extractOne(i)
-	}
-	return f.extract(i)
-}
-
-// extractOne is extract for a single path.
-func (f *frame) extractOne(i int) error {
-	path, err := parsedArg(f, 1, i, value.ParseJSONPath)
-	if err != nil {
-		return err
-	}
-	if path.HasWildcard() {
-		return f.extract(i)
-	}
-	data, ok, err := value.AppendJSONAt(f.out.data, f.a[0].str(i), path)
-	return f.putFound(i, data, ok, err)
-}
-
-func (f *frame) extract(i int) error {
+func jsonExtractRow(f *frame, i int) (err error) {
 	paths := make([]*value.JSONPath, len(f.a)-1)
 	for k := range paths {
-		var err error
 		if paths[k], err = parsedArg(f, k+1, i, value.ParseJSONPath); err != nil {
 			return err
 		}
 	}
-	doc, ok, err := value.ExtractJSON(f.a[0].str(i), paths...)
-	if err != nil || !ok {
-		f.out.setNull(i)
-		return err
+	if len(paths) == 1 && !paths[0].HasWildcard() {
+		data, ok, err := value.AppendJSONAt(f.out.data, f.a[0].str(i), paths[0])
+		return f.putFound(i, data, ok, err)
 	}
-	return f.put(i, doc)
+	doc, ok, err := value.ExtractJSON(f.a[0].str(i), paths...)
+	return f.putFound(i, append(f.out.data, doc...), ok, err)
 }
 
 // jsonUnquoteRow takes the quotes off a string that has them on both sides.
 func jsonUnquoteRow(f *frame, i int) error {
-	s := f.a[0].str(i)
-	if len(s) < 2 || s[0] != '"' || s[len(s)-1] != '"' {
-		return f.put(i, s)
-	}
-	text, err := value.UnquoteJSONText(s)
+	text, err := value.UnquoteJSONText(f.a[0].str(i))
 	if err != nil {
 		return err
 	}
@@ -116,21 +91,21 @@ func jsonValidRow(f *frame, i int) error {
 
 // docAt is the document in argument 0, or its part at the path in argument k where there is one; ok is false where
 // nothing is at the path.
-func (f *frame) docAt(k, i int) (doc []byte, ok bool, err error) {
+func (f *frame) docAt(k, i int, parse func([]byte) (*value.JSONPath, error)) (doc []byte, ok bool, err error) {
 	doc = f.a[0].str(i)
 	if len(f.a) <= k {
 		return doc, true, nil
 	}
-	path, err := f.definitePath(k, i)
+	path, err := parsedArg(f, k, i, parse)
 	if err != nil {
 		return nil, false, err
 	}
 	return value.ExtractJSON(doc, path)
 }
 
-// definitePath parses argument k as a path without wildcards.
-func (f *frame) definitePath(k, i int) (*value.JSONPath, error) {
-	path, err := parsedArg(f, k, i, value.ParseJSONPath)
+// parseDefinitePath parses a path without wildcards.
+func parseDefinitePath(text []byte) (*value.JSONPath, error) {
+	path, err := value.ParseJSONPath(text)
 	if err == nil && path.HasWildcard() {
 		return nil, value.Errorf(3149, "In this situation, path expressions may not contain the * and ** tokens or an array range.")
 	}
@@ -138,13 +113,7 @@ func (f *frame) definitePath(k, i int) (*value.JSONPath, error) {
 }
 
 func jsonLengthRow(f *frame, i int) error {
-	doc, ok, err := f.a[0].str(i), true, error(nil)
-	if len(f.a) > 1 {
-		var path *value.JSONPath
-		if path, err = parsedArg(f, 1, i, value.ParseJSONPath); err == nil {
-			doc, ok, err = value.ExtractJSON(doc, path)
-		}
-	}
+	doc, ok, err := f.docAt(1, i, value.ParseJSONPath)
 	if err != nil || !ok {
 		f.out.setNull(i)
 		return err
@@ -223,7 +192,7 @@ func (f *frame) objectAt(i int) (found value.JSONNode, err error) {
 	if err != nil || len(f.a) == 1 {
 		return doc, err
 	}
-	path, err := f.definitePath(1, i)
+	path, err := parsedArg(f, 1, i, parseDefinitePath)
 	if err == nil {
 		err = doc.EachAt(path, func(_ value.JSONPlace, n value.JSONNode) { found = n })
 	}

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,12 +55,12 @@ type jsonStep struct {
 	fromLast bool
 }
 
-// pathAt parses argument k as a path without wildcards.
-func (f *frame) pathAt(k, i int) ([]jsonStep, error) {
-	if _, err := f.definitePath(k, i); err != nil {
+// parseSteps parses a path without wildcards.
+func parseSteps(text []byte) ([]jsonStep, error) {
+	if _, err := parseDefinitePath(text); err != nil {
 		return nil, err
 	}
-	return splitPath(f.a[k].str(i)), nil
+	return splitPath(text), nil
 }
 
 // splitPath takes a path apart that is known to be well formed and without wildcards.
@@ -139,82 +140,45 @@ func (t *jsonTree) find(s jsonStep) int {
 	return -1
 }
 
-// change puts v at a path: in place of what is there (replace), or new (insert). The result is the changed tree.
-func (t *jsonTree) change(path []jsonStep, v *jsonTree, insert, replace bool) *jsonTree {
-	if len(path) == 0 {
-		if replace {
-			return v
-		}
-		return t
-	}
-	step := path[0]
-	if at := t.find(step); at >= 0 {
-		t.replace(at, t.child(at).change(path[1:], v, insert, replace))
-		return t
-	}
-	if step.isCell && !t.isArray() && step.in(1) == 0 { // a scalar is an array of itself
-		return t.change(path[1:], v, insert, replace)
-	}
-	if len(path) > 1 || !insert {
-		return t
-	}
-	switch {
-	case !step.isCell && t.isObject():
-		at, _ := t.search(step.key)
-		t.insert(at, step.key, v)
-	case step.isCell && t.isArray() && step.in(t.len()) < 0:
-		t.insert(0, nil, v)
-	case step.isCell && t.isArray():
-		t.insert(t.len(), nil, v)
-	case step.isCell && step.in(1) < 0:
-		return jsonPair(v, t)
-	case step.isCell:
-		return jsonPair(t, v)
-	}
-	return t
-}
-
-// at is the subtree at a path, or nil.
-func (t *jsonTree) at(path []jsonStep) *jsonTree {
-	for _, step := range path {
-		at := t.find(step)
-		switch {
-		case at >= 0:
-			t = t.child(at)
-		case step.isCell && !t.isArray() && step.in(1) == 0:
-		default:
-			return nil
-		}
-	}
-	return t
-}
-
-// exactlyAt is like at, but a cell matches only in an array.
-func (t *jsonTree) exactlyAt(path []jsonStep) *jsonTree {
-	for _, step := range path {
-		at := t.find(step)
-		if at < 0 {
-			return nil
-		}
-		t = t.child(at)
-	}
-	return t
-}
-
-// removeAt removes the value at a path from its container. The root stays.
-func (t *jsonTree) removeAt(path []jsonStep) {
-	var parent *jsonTree
-	position := 0
+// locate returns the subtree at a path, or nil. It is element k of parent, unless it is the root. If wraps is set, a value that is
+// no array counts as an array of itself.
+func (t *jsonTree) locate(path []jsonStep, wraps bool) (found, parent *jsonTree, k int) {
 	for _, step := range path {
 		switch at := t.find(step); {
 		case at >= 0:
-			parent, position, t = t, at, t.child(at)
-		case !step.isCell || t.isArray() || step.in(1) != 0:
-			return
+			t, parent, k = t.child(at), t, at
+		case !wraps || !step.isCell || t.isArray() || step.in(1) != 0:
+			return nil, nil, 0
 		}
 	}
-	if parent != nil {
-		parent.remove(position)
+	return t, parent, k
+}
+
+// insertCell puts v before a cell, or at the nearest end of the array. What is no array becomes one.
+func (t *jsonTree) insertCell(cell jsonStep, v *jsonTree) {
+	if !t.isArray() {
+		*t = jsonTree{kind: value.JSONArray, order: []int32{^0}, own: []jsonChild{{tree: new(*t)}}}
+	}
+	t.insert(min(max(cell.in(t.len()), 0), t.len()), nil, v)
+}
+
+// change puts v at a path: in place of what is there (replace), or new (insert).
+func (t *jsonTree) change(path []jsonStep, v *jsonTree, insert, replace bool) {
+	old, _, _ := t.locate(path, true)
+	if old != nil && replace {
+		*old = *v
+	}
+	if old != nil || !insert {
+		return
+	}
+	parent, _, _ := t.locate(path[:len(path)-1], true)
+	switch last := path[len(path)-1]; {
+	case parent == nil:
+	case last.isCell:
+		parent.insertCell(last, v)
+	case parent.isObject():
+		at, _ := parent.search(last.key)
+		parent.insert(at, last.key, v)
 	}
 }
 
@@ -225,7 +189,7 @@ func (f *frame) treeAt(k, i int) (*jsonTree, error) {
 }
 
 // eachPath applies fn to the document in argument 0 for each pair of path and value after it.
-func eachPath(f *frame, i int, fn func(t *jsonTree, path []jsonStep, v *jsonTree) *jsonTree) error {
+func eachPath(f *frame, i int, fn func(t *jsonTree, path []jsonStep, v *jsonTree)) error {
 	if f.a[0].null(i) {
 		return f.setNull(i)
 	}
@@ -238,7 +202,7 @@ func eachPath(f *frame, i int, fn func(t *jsonTree, path []jsonStep, v *jsonTree
 		if f.a[k].null(i) {
 			return f.setNull(i)
 		}
-		path, err := f.pathAt(k, i)
+		path, err := parsedArg(f, k, i, parseSteps)
 		if err != nil {
 			return err
 		}
@@ -249,31 +213,23 @@ func eachPath(f *frame, i int, fn func(t *jsonTree, path []jsonStep, v *jsonTree
 		if !meter.spend(len(f.a[0].str(i)) + v.source.Size() + k) { // an insertion moves the elements after it
 			return meter.finish()
 		}
-		t = fn(t, path, v)
+		fn(t, path, v)
 	}
 	return f.putJSONOfArgs(i, t.write)
 }
 
 func changeRow(insert, replace bool) rowFn {
 	return func(f *frame, i int) error {
-		return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) *jsonTree {
-			return t.change(path, v, insert, replace)
-		})
+		return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) { t.change(path, v, insert, replace) })
 	}
 }
 
 // appendRow appends to the arrays at the paths; what is no array becomes one.
 func appendRow(f *frame, i int) error {
-	return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) *jsonTree {
-		at := t.at(path)
-		switch {
-		case at == nil:
-		case at.isArray():
-			at.insert(at.len(), nil, v)
-		default:
-			*at = *jsonPair(new(*at), v)
+	return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) {
+		if array, _, _ := t.locate(path, true); array != nil {
+			array.insertCell(jsonStep{cell: math.MaxInt}, v)
 		}
-		return t
 	})
 }
 
@@ -310,7 +266,7 @@ func removeRow(f *frame, i int) error {
 	}
 	meter := workMeter{ctx: f.ctx}
 	for k := 1; k < len(f.a); k++ {
-		path, err := f.pathAt(k, i)
+		path, err := parsedArg(f, k, i, parseSteps)
 		if err != nil {
 			return err
 		}
@@ -320,7 +276,9 @@ func removeRow(f *frame, i int) error {
 		if !meter.spend(t.source.Size()) { // a removal moves the elements after it
 			return meter.finish()
 		}
-		t.removeAt(path)
+		if _, parent, at := t.locate(path, true); parent != nil { // the root stays
+			parent.remove(at)
+		}
 	}
 	return f.putJSONOfArgs(i, t.write)
 }

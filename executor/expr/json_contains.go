@@ -28,7 +28,7 @@ func (f *frame) matchJSON(i int, a, b []byte, test func(m *jsonMatcher, a, b val
 }
 
 func jsonContainsRow(f *frame, i int) error {
-	doc, ok, err := f.docAt(2, i)
+	doc, ok, err := f.docAt(2, i, parseDefinitePath)
 	if err != nil || !ok {
 		f.out.setNull(i)
 		return err

@@ -68,17 +68,14 @@ func arrayInsertRow(f *frame, i int) error {
 		if f.a[k].null(i) {
 			continue
 		}
-		if path, err := f.pathAt(k, i); err == nil && (len(path) == 0 || !path[len(path)-1].isCell) {
+		if path, err := parsedArg(f, k, i, parseSteps); err == nil && (len(path) == 0 || !path[len(path)-1].isCell) {
 			return value.Errorf(3165, "A path expression is not a path to a cell in an array.")
 		}
 	}
-	return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) *jsonTree {
-		parent := t.exactlyAt(path[:len(path)-1])
-		if parent == nil || !parent.isArray() {
-			return t
+	return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) {
+		if array, _, _ := t.locate(path[:len(path)-1], false); array != nil && array.isArray() {
+			array.insertCell(path[len(path)-1], v)
 		}
-		parent.insert(min(max(path[len(path)-1].in(parent.len()), 0), parent.len()), nil, v)
-		return t
 	})
 }
 

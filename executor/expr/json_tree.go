@@ -13,7 +13,7 @@ import (
 //
 // Invariant: the keys of an object are distinct and in byte order.
 type jsonTree struct {
-	source value.JSONNode // the zero node for an array that jsonPair has made
+	source value.JSONNode // the zero node for an array that insertCell has made
 	kind   byte
 	// order lists the elements: k stands for element k of source, and ^k for own[k]. It is nil until the container is opened.
 	order []int32
@@ -26,11 +26,6 @@ type jsonChild struct {
 }
 
 func newJSONTree(n value.JSONNode) *jsonTree { return &jsonTree{source: n, kind: n.Type()} }
-
-// jsonPair returns the array of two values.
-func jsonPair(a, b *jsonTree) *jsonTree {
-	return &jsonTree{kind: value.JSONArray, order: []int32{^0, ^1}, own: []jsonChild{{tree: a}, {tree: b}}}
-}
 
 func (t *jsonTree) isArray() bool  { return t.kind == value.JSONArray }
 func (t *jsonTree) isObject() bool { return t.kind == value.JSONObject }
@@ -74,9 +69,6 @@ func (t *jsonTree) child(k int) *jsonTree {
 	}
 	return t.own[^t.order[k]].tree
 }
-
-// replace puts v in the place of an element that child has returned.
-func (t *jsonTree) replace(k int, v *jsonTree) { t.own[^t.order[k]].tree = v }
 
 // insert puts v before element k of an open container. key is nil in an array.
 func (t *jsonTree) insert(k int, key []byte, v *jsonTree) {
