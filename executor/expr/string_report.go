@@ -135,20 +135,16 @@ var dateFormats = map[string]map[string]string{
 
 // timestamp2Row is TIMESTAMP(datetime, time): their sum.
 func timestamp2Row(f *frame, i int) error {
-	text := f.a[0].str(i)
-	t, err := value.ParseTime(text, column.TypeDatetime, value.MaxFsp, f.ctx.zone(), f.ctx.timeMode())
-	if err != nil {
-		return f.nullTime(i, badDatetime(text))
+	t, ok, err := f.datetimeArg(0, i)
+	if !ok {
+		return err
 	}
-	d, ok, err := f.durationArg(1, i)
+	d, ok, err := f.durationArg(1, i, true)
 	if !ok {
 		return err
 	}
 	t, ok = t.AddDuration(d)
-	if !ok {
-		return f.nullTime(i, dateOverflow())
-	}
-	return f.putTime(i, t, nil)
+	return f.putMoved(i, t, ok, true)
 }
 
 // timestampAddRow is TIMESTAMPADD(unit, n, datetime), as text.
@@ -165,12 +161,5 @@ func timestampAddRow(f *frame, i int) error {
 	if ok {
 		t, ok = t.AddInterval(iv)
 	}
-	if !ok {
-		return f.nullTime(i, dateOverflow())
-	}
-	typ := byte(column.TypeDatetime)
-	if f.args[2].Tp == column.TypeDate && !unit.HasClock() {
-		typ = column.TypeDate
-	}
-	return f.putAppended(i, t.Append(f.out.data, typ, textFsp(t.Micro())))
+	return f.putMoved(i, t, ok, f.args[2].Tp != column.TypeDate || unit.HasClock())
 }

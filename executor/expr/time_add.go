@@ -21,11 +21,8 @@ func dateAddFunctions() functions {
 	}{{"String", etString}, {"Int", etInt}, {"Real", etReal}, {"Decimal", etDecimal}, {"Datetime", etTime}, {"Duration", etDuration}}
 	for _, date := range letters {
 		for _, span := range letters[:4] {
-			for _, sub := range []bool{false, true} {
-				name := "AddDate" + date.name + span.name
-				if sub {
-					name = "SubDate" + date.name + span.name
-				}
+			for verb, sub := range map[string]bool{"AddDate": false, "SubDate": true} {
+				name := verb + date.name + span.name
 				spec := string([]byte{byte(date.letter), byte(span.letter), 's', ':'})
 				add := &dateAdd{sub: sub, date: date.letter}
 				switch date.letter {
@@ -121,14 +118,30 @@ func textInterval(s []byte, unit value.Unit) (value.Interval, bool) {
 
 func unitIsComposite(u value.Unit) bool { return u >= value.UnitSecondMicrosecond }
 
-// move adds the interval of row i to t.
-func (d *dateAdd) move(f *frame, i int, t value.Time) (_ value.Time, unit value.Unit, ok bool, err error) {
+// move stores t, moved by the interval of row i. clock tells whether t has a time of day.
+func (d *dateAdd) move(f *frame, i int, t value.Time, clock bool) error {
 	iv, unit, ok, err := d.span(f, i)
-	if err != nil || !ok {
-		return 0, unit, false, err
+	if err != nil {
+		return err
 	}
-	t, ok = t.AddInterval(iv)
-	return t, unit, ok, nil
+	if ok {
+		t, ok = t.AddInterval(iv)
+	}
+	return f.putMoved(i, t, ok, clock || unit.HasClock())
+}
+
+// putMoved stores the time that an addition gave, or NULL if it overflowed (ok is false). If the result is text, it has a time of
+// day only if clock is set.
+func (f *frame) putMoved(i int, t value.Time, ok, clock bool) error {
+	switch {
+	case !ok:
+		return f.nullTime(i, dateOverflow())
+	case f.out.kind != column.Bytes:
+		return f.putTime(i, t, nil)
+	case clock:
+		return f.putAppended(i, t.Append(f.out.data, column.TypeDatetime, textFsp(t.Micro())))
+	}
+	return f.putAppended(i, t.Append(f.out.data, column.TypeDate, 0))
 }
 
 // bindTime reads an interval that is the same for all rows once a batch.
@@ -163,14 +176,7 @@ func (d *dateAdd) onTime(f *frame, i int) error {
 	if t.HasZeroInDate() {
 		return f.notADay(i, t, f.args[0])
 	}
-	t, _, ok, err := d.move(f, i, t)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return f.nullTime(i, dateOverflow())
-	}
-	return f.putTime(i, t, nil)
+	return d.move(f, i, t, true)
 }
 
 // onText is for dates given as text or number.
@@ -179,21 +185,7 @@ func (d *dateAdd) onText(f *frame, i int) error {
 	if err != nil || t.HasZeroInDate() {
 		return f.nullTime(i, badDatetime(text))
 	}
-	t, unit, ok, err := d.move(f, i, t)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return f.nullTime(i, dateOverflow())
-	}
-	typ, digits := byte(column.TypeDate), 0
-	if clock || unit.HasClock() {
-		typ = column.TypeDatetime
-	}
-	if t.Micro() != 0 {
-		digits = value.MaxFsp
-	}
-	return f.putAppended(i, t.Append(f.out.data, typ, digits))
+	return d.move(f, i, t, clock)
 }
 
 // read makes a time of the first argument, and tells whether it has a time of day.
@@ -268,14 +260,7 @@ func (d *dateAdd) onToday(f *frame, i int) error {
 	if !ok {
 		return f.nullTime(i, dateOverflow())
 	}
-	t, _, ok, err := d.move(f, i, t)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return f.nullTime(i, dateOverflow())
-	}
-	return f.putTime(i, t, nil)
+	return d.move(f, i, t, true)
 }
 
 // timeAddFunctions has ADDTIME, SUBTIME and TIMEDIFF.
@@ -289,38 +274,30 @@ func timeAddFunctions() functions {
 			return f.putDur(i, d, nil)
 		}},
 		tipb.ScalarFuncSig_TimeTimeTimeDiff:       {spec: "tt:u", row: timeDiffRow},
-		tipb.ScalarFuncSig_StringStringTimeDiff:   {spec: "ss:u", row: stringDiffRow},
-		tipb.ScalarFuncSig_DurationStringTimeDiff: {spec: "us:u", row: stringDiffRow},
-		tipb.ScalarFuncSig_StringDurationTimeDiff: {spec: "su:u", row: stringDiffRow},
+		tipb.ScalarFuncSig_StringStringTimeDiff:   {spec: "ss:u", row: timeDiffRow},
+		tipb.ScalarFuncSig_DurationStringTimeDiff: {spec: "us:u", row: timeDiffRow},
+		tipb.ScalarFuncSig_StringDurationTimeDiff: {spec: "su:u", row: timeDiffRow},
 		tipb.ScalarFuncSig_NullTimeDiff:           {spec: "x*:u", nulls: true, row: (*frame).setNull},
 	}
-	for sig, spec := range map[tipb.ScalarFuncSig]string{
-		tipb.ScalarFuncSig_AddTimeDateTimeNull: ":t", tipb.ScalarFuncSig_SubTimeDateTimeNull: ":t",
-		tipb.ScalarFuncSig_AddTimeStringNull: ":s", tipb.ScalarFuncSig_SubTimeStringNull: ":s",
-		tipb.ScalarFuncSig_AddTimeDurationNull: ":u", tipb.ScalarFuncSig_SubTimeDurationNull: ":u",
-	} {
-		out[sig] = function{spec: "x*" + spec, nulls: true, row: (*frame).setNull}
-	}
 	for name, sign := range map[string]value.Duration{"Add": 1, "Sub": -1} {
-		addNamed(out, name+"DatetimeAndDuration", function{spec: "tu:t", row: addTimeRow(sign)})
-		addNamed(out, name+"DatetimeAndString", function{spec: "ts:t", row: addTimeRow(sign)})
-		addNamed(out, name+"DurationAndDuration", function{spec: "uu:u", row: addDurationRow(sign)})
-		addNamed(out, name+"DurationAndString", function{spec: "us:u", row: addDurationRow(sign)})
-		addNamed(out, name+"DateAndDuration", function{spec: "uu:s", row: addDurationTextRow(sign)})
-		addNamed(out, name+"DateAndString", function{spec: "us:s", row: addDurationTextRow(sign)})
-		addNamed(out, name+"StringAndDuration", function{spec: "su:s", row: addTextRow(sign)})
-		addNamed(out, name+"StringAndString", function{spec: "ss:s", row: addTextRow(sign)})
+		for types, spec := range map[string]string{
+			"DatetimeAndDuration": "tu:t", "DatetimeAndString": "ts:t",
+			"DurationAndDuration": "uu:u", "DurationAndString": "us:u",
+			"DateAndDuration": "uu:s", "DateAndString": "us:s", // a DATE is taken as a time of day
+			"StringAndDuration": "su:s", "StringAndString": "ss:s",
+		} {
+			addNamed(out, name+types, function{spec: spec, row: addTimeRow(sign)})
+		}
+		for types, spec := range map[string]string{"DateTimeNull": "x*:t", "StringNull": "x*:s", "DurationNull": "x*:u"} {
+			addNamed(out, name+"Time"+types, function{spec: spec, nulls: true, row: (*frame).setNull})
+		}
 	}
 	return out
 }
 
-// durationArg returns argument k as a duration; of a datetime in text it is the time of day. If ok is false, row i is NULL.
-func (f *frame) durationArg(k, i int) (_ value.Duration, ok bool, err error) {
-	return f.readDuration(k, i, true)
-}
-
-// readDuration is durationArg. Unless strict is set, it accepts the valid prefix of a text silently, as TIMEDIFF does.
-func (f *frame) readDuration(k, i int, strict bool) (_ value.Duration, ok bool, err error) {
+// durationArg returns argument k as a duration; of a datetime in text it is the time of day. If ok is false, row i is NULL. Unless
+// strict is set, it accepts the valid prefix of a text silently, as TIMEDIFF does.
+func (f *frame) durationArg(k, i int, strict bool) (_ value.Duration, ok bool, err error) {
 	if evalType(f.args[k]) == etDuration {
 		return f.a[k].dur(i), true, nil
 	}
@@ -336,91 +313,70 @@ func (f *frame) readDuration(k, i int, strict bool) (_ value.Duration, ok bool, 
 	return d, err == nil, err
 }
 
+// isDatetime reports whether argument k is a datetime, or a text that has the shape of one.
+func (f *frame) isDatetime(k, i int) bool {
+	if f.a[k].kind == column.Bytes {
+		return value.IsDatetimeText(f.a[k].str(i))
+	}
+	return evalType(f.args[k]) == etTime
+}
+
+// datetimeArg returns argument k, which may be text, as a datetime. If ok is false, row i is NULL.
+func (f *frame) datetimeArg(k, i int) (_ value.Time, ok bool, err error) {
+	if f.a[k].kind != column.Bytes {
+		return f.a[k].time(i), true, nil
+	}
+	text := f.a[k].str(i)
+	t, err := value.ParseTime(text, column.TypeDatetime, value.MaxFsp, f.ctx.zone(), f.ctx.timeMode())
+	if err != nil {
+		return 0, false, f.nullTime(i, badDatetime(text))
+	}
+	return t, true, nil
+}
+
+// addTimeRow adds a time to a datetime or a time. Each of them, and the sum, may be text.
 func addTimeRow(sign value.Duration) rowFn {
 	return func(f *frame, i int) error {
-		d, ok, err := f.durationArg(1, i)
+		d, ok, err := f.durationArg(1, i, true)
 		if !ok {
 			return err
 		}
-		t := f.a[0].time(i)
-		if t.HasZeroInDate() {
-			return f.notADay(i, t, f.args[0])
+		if f.isDatetime(0, i) {
+			t, ok, err := f.datetimeArg(0, i)
+			switch {
+			case !ok:
+				return err
+			case f.out.kind != column.Bytes && t.HasZeroInDate():
+				return f.notADay(i, t, f.args[0])
+			}
+			t, ok = t.AddDuration(sign * d)
+			return f.putMoved(i, t, ok, true)
 		}
-		t, ok = t.AddDuration(sign * d)
-		if !ok {
-			return f.nullTime(i, dateOverflow())
-		}
-		return f.putTime(i, t, nil)
-	}
-}
-
-func addDurationRow(sign value.Duration) rowFn {
-	return func(f *frame, i int) error {
-		d, ok, err := f.durationArg(1, i)
+		base, ok, err := f.durationArg(0, i, true)
 		if !ok {
 			return err
 		}
-		return f.putClampedDur(i, f.a[0].dur(i)+sign*d)
+		return f.putClampedDur(i, base+sign*d)
 	}
 }
 
-// addDurationTextRow gives the sum as text: what a DATE taken as a time of day adds up to.
-func addDurationTextRow(sign value.Duration) rowFn {
-	return func(f *frame, i int) error {
-		d, ok, err := f.durationArg(1, i)
-		if !ok {
-			return err
-		}
-		return f.putDurText(i, f.a[0].dur(i)+sign*d)
-	}
-}
-
-func (f *frame) putDurText(i int, d value.Duration) error {
-	if clamped, ok := d.Clamp(); !ok {
-		if err := f.ctx.rejectedByMySQL(truncatedWrong("time", d.Append(nil, 0))); err != nil {
-			return err
-		}
-		d = clamped
-	}
-	return f.putAppended(i, d.Append(f.out.data, textFsp(int(d/1000%1e6))))
-}
-
-// putClampedDur stores a sum, clamped to TIME's bounds with a warning.
+// putClampedDur stores a sum, clamped to TIME's bounds with a warning. The result may be text.
 func (f *frame) putClampedDur(i int, d value.Duration) error {
+	isText := f.out.kind == column.Bytes
 	if clamped, ok := d.Clamp(); !ok {
-		if err := f.ctx.truncated(truncatedWrong("time", d.Append(nil, 0))); err != nil {
+		report := f.ctx.truncated
+		if isText {
+			report = f.ctx.rejectedByMySQL
+		}
+		if err := report(truncatedWrong("time", d.Append(nil, 0))); err != nil {
 			return err
 		}
 		d = clamped
+	}
+	if isText {
+		return f.putAppended(i, d.Append(f.out.data, textFsp(int(d/1000%1e6))))
 	}
 	return f.putDur(i, d, nil)
-}
-
-// addTextRow adds to a datetime or time given as text, and gives text.
-func addTextRow(sign value.Duration) rowFn {
-	return func(f *frame, i int) error {
-		text := f.a[0].str(i)
-		d, ok, err := f.durationArg(1, i)
-		if !ok {
-			return err
-		}
-		if value.IsDatetimeText(text) {
-			t, err := value.ParseTime(text, column.TypeDatetime, value.MaxFsp, f.ctx.zone(), f.ctx.timeMode())
-			if err != nil {
-				return f.nullTime(i, badDatetime(text))
-			}
-			t, ok := t.AddDuration(sign * d)
-			if !ok {
-				return f.nullTime(i, dateOverflow())
-			}
-			return f.putAppended(i, t.Append(f.out.data, column.TypeDatetime, textFsp(t.Micro())))
-		}
-		base, ok, err := f.durationArg(0, i)
-		if !ok {
-			return err
-		}
-		return f.putDurText(i, base+sign*d)
-	}
 }
 
 func textFsp(micros int) int {
@@ -430,40 +386,31 @@ func textFsp(micros int) int {
 	return 0
 }
 
+// timeDiffRow is TIMEDIFF, whose sides may be text: both must be datetimes, or both times.
 func timeDiffRow(f *frame, i int) error {
-	return f.putClampedDur(i, value.Duration(boundMicros(f.a[0].time(i).SubMicros(f.a[1].time(i)))*1000))
-}
-
-// boundMicros keeps a difference within what nanoseconds can say.
-func boundMicros(us int64) int64 { return min(max(us, -1<<52), 1<<52) }
-
-// stringDiffRow is TIMEDIFF where a side is text: both must be datetimes, or both times.
-func stringDiffRow(f *frame, i int) error {
-	var texts [2]bool
-	for k := range texts {
-		texts[k] = evalType(f.args[k]) == etString && value.IsDatetimeText(f.a[k].str(i))
-	}
-	if texts[0] != texts[1] {
+	datetimes := f.isDatetime(0, i)
+	if datetimes != f.isDatetime(1, i) {
 		return f.setNull(i)
 	}
-	if !texts[0] {
-		a, ok, err := f.readDuration(0, i, false)
+	if !datetimes {
+		a, ok, err := f.durationArg(0, i, false)
 		if !ok {
 			return err
 		}
-		b, ok, err := f.readDuration(1, i, false)
+		b, ok, err := f.durationArg(1, i, false)
 		if !ok {
 			return err
 		}
 		return f.putClampedDur(i, a-b)
 	}
-	var t [2]value.Time
-	for k := range t {
-		var err error
-		text := f.a[k].str(i)
-		if t[k], err = value.ParseTime(text, column.TypeDatetime, value.MaxFsp, f.ctx.zone(), f.ctx.timeMode()); err != nil {
-			return f.nullTime(i, badDatetime(text))
-		}
+	a, ok, err := f.datetimeArg(0, i)
+	if !ok {
+		return err
 	}
-	return f.putClampedDur(i, value.Duration(boundMicros(t[0].SubMicros(t[1]))*1000))
+	b, ok, err := f.datetimeArg(1, i)
+	if !ok {
+		return err
+	}
+	const limit = 1 << 52 // keeps a difference within what nanoseconds can say
+	return f.putClampedDur(i, value.Duration(min(max(a.SubMicros(b), -limit), limit)*1000))
 }
