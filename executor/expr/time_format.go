@@ -3,6 +3,7 @@ package expr
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/scree-db/scree/codec/value"
 )
@@ -64,7 +65,7 @@ func dateFormatRow(f *frame, i int) error {
 	if len(format) == 0 {
 		return f.setNull(i)
 	}
-	out, ok := appendDateFormat(f.out.data, t, format)
+	out, ok := shownTime{Time: t}.appendFormatted(f.out.data, format)
 	if !ok && f.ctx.has(mysqlSilentFormat) {
 		return f.setNull(i)
 	} else if !ok {
@@ -73,22 +74,29 @@ func dateFormatRow(f *frame, i int) error {
 	return f.putAppended(i, out)
 }
 
-// appendDateFormat writes t by a DATE_FORMAT pattern; ok is false where a name or week of a date that is no day is asked.
-func appendDateFormat(dst []byte, t value.Time, format []byte) (_ []byte, ok bool) {
+// shownTime is what a pattern shows: a datetime, or a duration, which has the zero date and whose hours may exceed a day.
+type shownTime struct {
+	value.Time
+	isDuration bool
+	hours      int // of a duration
+}
+
+// appendFormatted writes t by a DATE_FORMAT pattern; ok is false where a name or week of a date that is no day is asked.
+func (t shownTime) appendFormatted(dst, format []byte) (_ []byte, ok bool) {
 	for k := 0; k < len(format); k++ {
 		if format[k] != '%' || k+1 == len(format) {
 			dst = append(dst, format[k])
 			continue
 		}
 		k++
-		if dst, ok = appendDateField(dst, t, format[k]); !ok {
+		if dst, ok = t.appendField(dst, format[k]); !ok {
 			return nil, false
 		}
 	}
 	return dst, true
 }
 
-func appendDateField(dst []byte, t value.Time, spec byte) (_ []byte, ok bool) {
+func (t shownTime) appendField(dst []byte, spec byte) (_ []byte, ok bool) {
 	year, month, day := t.Date()
 	switch spec {
 	case 'Y':
@@ -104,7 +112,7 @@ func appendDateField(dst []byte, t value.Time, spec byte) (_ []byte, ok bool) {
 	case 'e':
 		return strconv.AppendInt(dst, int64(day), 10), true
 	case 'D':
-		return append(strconv.AppendInt(dst, int64(day), 10), ordinal(day)...), true
+		return append(strconv.AppendInt(dst, int64(day), 10), ordinal(day)...), !t.isDuration
 	case 'M', 'b':
 		if month < 1 || month > 12 {
 			return dst, false
@@ -118,10 +126,10 @@ func appendDateField(dst []byte, t value.Time, spec byte) (_ []byte, ok bool) {
 		if t.HasZeroInDate() {
 			return dst, false
 		}
-		return appendCalendarField(dst, t, spec), true
+		return appendCalendarField(dst, t.Time, spec), true
 	default:
 		h, m, s, us := t.Clock()
-		return appendClockField(dst, h, m, s, us, spec), true
+		return appendClockField(dst, h+t.hours, m, s, us, spec), true
 	}
 }
 
@@ -136,18 +144,10 @@ func appendCalendarField(dst []byte, t value.Time, spec byte) []byte {
 		return append(dst, dayNames[t.Weekday()][:3]...)
 	case 'w':
 		return strconv.AppendInt(dst, int64((t.Weekday()+1)%7), 10)
-	case 'U':
-		return appendPadded(dst, t.Week(0), 2)
-	case 'u':
-		return appendPadded(dst, t.Week(1), 2)
-	case 'V':
-		return appendPadded(dst, t.Week(2), 2)
-	case 'v':
-		return appendPadded(dst, t.Week(3), 2)
-	case 'X':
-		return appendPadded(dst, t.YearWeek(2)/100, 4)
+	case 'X', 'x':
+		return appendPadded(dst, t.YearWeek(2+strings.IndexByte("Xx", spec))/100, 4)
 	default:
-		return appendPadded(dst, t.YearWeek(3)/100, 4)
+		return appendPadded(dst, t.Week(strings.IndexByte("UuVv", spec)), 2) // the letters of the modes 0 to 3
 	}
 }
 
@@ -184,19 +184,10 @@ func appendClockField(dst []byte, h, m, s, us int, spec byte) []byte {
 }
 
 func ordinal(day int) string {
-	if day/10 == 1 {
+	if day/10 == 1 || day%10 > 3 {
 		return "th"
 	}
-	switch day % 10 {
-	case 1:
-		return "st"
-	case 2:
-		return "nd"
-	case 3:
-		return "rd"
-	default:
-		return "th"
-	}
+	return [...]string{"th", "st", "nd", "rd"}[day%10]
 }
 
 // timeFormatRow is TIME_FORMAT: the fields of a clock, whose hours may exceed a day; dates are zeros.
@@ -210,25 +201,7 @@ func timeFormatRow(f *frame, i int) error {
 	if neg {
 		out = append(out, '-')
 	}
-	for k := 0; k < len(format); k++ {
-		if format[k] != '%' || k+1 == len(format) {
-			out = append(out, format[k])
-			continue
-		}
-		k++
-		switch format[k] {
-		case 'Y':
-			out = append(out, "0000"...)
-		case 'y', 'm', 'd':
-			out = append(out, "00"...)
-		case 'c', 'e':
-			out = append(out, '0')
-		case 'M', 'b', 'D', 'j', 'W', 'a', 'w', 'U', 'u', 'V', 'v', 'X', 'x':
-			f.out.data = out
-			return f.setNull(i)
-		default:
-			out = appendClockField(out, int(h), int(m), int(s), int(us), format[k])
-		}
-	}
-	return f.putAppended(i, out)
+	t := shownTime{Time: value.MakeTime(0, 0, 0, 0, int(m), int(s), int(us)), isDuration: true, hours: int(h)}
+	out, ok := t.appendFormatted(out, format)
+	return f.putFound(i, out, ok, nil)
 }

@@ -19,10 +19,10 @@ func timeMakers() functions {
 		tipb.ScalarFuncSig_UnixTimestampInt:  {spec: "t:i", bind: bindUnixTime(unixIntRow), cheap: true},
 		tipb.ScalarFuncSig_UnixTimestampDec:  {spec: "t:d", bind: bindUnixTime(unixDecRow), cheap: true},
 		tipb.ScalarFuncSig_FromUnixTime1Arg:  {spec: "d:t", row: fromUnixRow},
-		tipb.ScalarFuncSig_FromUnixTime2Arg:  {spec: "ds:s", row: fromUnixFormatRow},
-		tipb.ScalarFuncSig_StrToDateDate:     {spec: "ss:t", row: strToTimeRow},
-		tipb.ScalarFuncSig_StrToDateDatetime: {spec: "ss:t", row: strToTimeRow},
-		tipb.ScalarFuncSig_StrToDateDuration: {spec: "ss:u", row: strToDurRow},
+		tipb.ScalarFuncSig_FromUnixTime2Arg:  {spec: "ds:s", row: fromUnixRow},
+		tipb.ScalarFuncSig_StrToDateDate:     {spec: "ss:t", row: strToDateRow},
+		tipb.ScalarFuncSig_StrToDateDatetime: {spec: "ss:t", row: strToDateRow},
+		tipb.ScalarFuncSig_StrToDateDuration: {spec: "ss:u", row: strToDateRow},
 		tipb.ScalarFuncSig_SysDateWithFsp:    {spec: "i:t", row: nowRow, volatile: true},
 		tipb.ScalarFuncSig_SysDateWithoutFsp: {spec: ":t", row: nowRow, volatile: true},
 		tipb.ScalarFuncSig_ConvertTz:         {spec: "tss:t", bind: bindConvertTZ, cheap: true},
@@ -98,33 +98,18 @@ func unixDecRow(f *frame, i int) error {
 // unixMaxMicros is the end of the range of Unix times: the year 3001 in UTC.
 const unixMaxMicros = 32536771199*1e6 + 999999
 
-// wallClock is the time of day of a Unix time with fraction; ok is false out of range.
-func (f *frame) wallClock(d value.Decimal) (value.Time, bool) {
-	us, ok := value.Decimal{Coef: d.Rescale(value.MaxFsp).Coef}.Int64()
-	if !ok || us < 0 || us > unixMaxMicros {
-		return 0, false
-	}
-	return value.FromUnixMicro(us, f.ctx.zone()), true
-}
-
+// fromUnixRow is FROM_UNIXTIME: the wall clock at a Unix time with fraction, or its text by a pattern. It is NULL out of range.
 func fromUnixRow(f *frame, i int) error {
-	t, ok := f.wallClock(f.a[0].dec(i))
-	if !ok {
+	since, ok := value.SecondsInterval(f.a[0].dec(i))
+	if !ok || since.Micros < 0 || since.Micros > unixMaxMicros {
 		return f.setNull(i)
 	}
-	return f.putTime(i, t, nil)
-}
-
-func fromUnixFormatRow(f *frame, i int) error {
-	t, ok := f.wallClock(f.a[0].dec(i))
-	if !ok {
-		return f.setNull(i)
+	t := value.FromUnixMicro(since.Micros, f.ctx.zone())
+	if len(f.a) == 1 {
+		return f.putTime(i, t, nil)
 	}
-	out, ok := appendDateFormat(f.out.data, t, f.a[1].str(i))
-	if !ok {
-		return f.setNull(i)
-	}
-	return f.putAppended(i, out)
+	out, ok := shownTime{Time: t}.appendFormatted(f.out.data, f.a[1].str(i))
+	return f.putFound(i, out, ok, nil)
 }
 
 func nowRow(f *frame, i int) error {
@@ -135,37 +120,27 @@ func nowRow(f *frame, i int) error {
 	return nil
 }
 
-func strToTimeRow(f *frame, i int) error {
-	s := f.a[0].str(i)
+// strToDateRow is STR_TO_DATE, whose result is a datetime or a time.
+func strToDateRow(f *frame, i int) error {
+	s, isDate := f.a[0].str(i), evalType(f.expr.FieldType) == etTime
 	p, ok := parseByFormat(s, f.a[1].str(i))
-	t := p.time()
-	if mode := f.ctx.timeMode(); !ok || !mode.Check(t) || mode.NoZeroDate && (t.Year() == 0 || t.HasZeroInDate()) {
-		return f.nullTime(i, value.Errorf(1411, "Incorrect datetime value: '%s' for function str_to_date", s))
+	t, kind := value.MakeTime(p.year, p.month, p.day, p.hour, p.minute, p.second, p.micros), "time"
+	if isDate {
+		mode := f.ctx.timeMode()
+		kind, ok = "datetime", ok && mode.Check(t) && !(mode.NoZeroDate && (t.Year() == 0 || t.HasZeroInDate()))
 	}
-	if err := f.checkRest(p, "datetime", s); err != nil {
-		return err
-	}
-	return f.putTime(i, t, nil)
-}
-
-// checkRest reports text that STR_TO_DATE has not read.
-func (f *frame) checkRest(p formatted, kind string, s []byte) error {
-	if !p.hasRest {
-		return nil
-	}
-	return f.ctx.rejectedByMySQL(truncatedWrong(kind, s))
-}
-
-func strToDurRow(f *frame, i int) error {
-	s := f.a[0].str(i)
-	p, ok := parseByFormat(s, f.a[1].str(i))
 	if !ok {
-		return f.nullTime(i, value.Errorf(1411, "Incorrect time value: '%s' for function str_to_date", s))
+		return f.nullTime(i, value.Errorf(1411, "Incorrect %s value: '%s' for function str_to_date", kind, s))
 	}
-	if err := f.checkRest(p, "time", s); err != nil {
-		return err
+	if p.hasRest {
+		if err := f.ctx.rejectedByMySQL(truncatedWrong(kind, s)); err != nil {
+			return err
+		}
 	}
-	return f.putDur(i, p.time().Duration(), nil)
+	if isDate {
+		return f.putTime(i, t, nil)
+	}
+	return f.putDur(i, t.Duration(), nil)
 }
 
 // bindConvertTZ moves a wall clock from one zone to another; an unknown zone makes NULL.

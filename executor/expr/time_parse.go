@@ -30,28 +30,31 @@ type weekField struct {
 // parseByFormat reads s by a STR_TO_DATE format. What is left over of either is ignored, as MySQL does with a warning for
 // text; ok is false where s does not follow the format.
 func parseByFormat(s, format []byte) (p formatted, ok bool) {
+	rest, ok := p.read(s, format)
+	p.hasRest = len(trimLeftSpaces(rest)) > 0
+	return p, ok && p.settle()
+}
+
+// read reads the fields and literal characters of a format, and returns the rest.
+func (p *formatted) read(s, format []byte) (rest []byte, ok bool) {
 	for k := 0; k < len(format); k++ {
-		c := format[k]
-		if len(trimLeftSpaces(s)) == 0 {
+		if s = trimLeftSpaces(s); len(s) == 0 {
 			break
 		}
-		switch {
+		switch c := format[k]; {
 		case isSpace(c):
-			s = trimLeftSpaces(s)
-		case c != '%' || k+1 == len(format):
-			if s = trimLeftSpaces(s); len(s) == 0 || s[0] != c {
-				return p, false
+		case c == '%' && k+1 < len(format):
+			k++
+			if s, ok = p.field(s, format[k]); !ok {
+				return s, false
 			}
+		case c == s[0]:
 			s = s[1:]
 		default:
-			k++
-			if s, ok = p.field(trimLeftSpaces(s), format[k]); !ok {
-				return p, false
-			}
+			return s, false
 		}
 	}
-	p.hasRest = len(trimLeftSpaces(s)) > 0
-	return p, p.settle()
+	return s, true
 }
 
 func trimLeftSpaces(s []byte) []byte {
@@ -130,9 +133,9 @@ func (p *formatted) clockField(s []byte, spec byte) (rest []byte, ok bool) {
 	case 'p':
 		return p.halfDay(s)
 	case 'T':
-		return p.sequence(s, "H:i:s")
+		return p.read(s, []byte("%H:%i:%s"))
 	case 'r':
-		return p.sequence(s, "I:i:s p")
+		return p.read(s, []byte("%I:%i:%s %p"))
 	case '%':
 		return bytes.CutPrefix(s, []byte{'%'})
 	case '@', '#', '.':
@@ -151,27 +154,6 @@ func (p *formatted) halfDay(s []byte) (rest []byte, ok bool) {
 		}
 	}
 	return s, false
-}
-
-// sequence reads several fields with literal characters between them.
-func (p *formatted) sequence(s []byte, specs string) (_ []byte, ok bool) {
-	for k := 0; k < len(specs); k++ {
-		if s = trimLeftSpaces(s); len(s) == 0 {
-			break
-		}
-		switch c := specs[k]; c {
-		case ' ':
-		case ':':
-			if s, ok = bytes.CutPrefix(s, []byte{':'}); !ok {
-				return s, false
-			}
-		default:
-			if s, ok = p.clockField(s, c); !ok {
-				return s, false
-			}
-		}
-	}
-	return s, true
 }
 
 // skipClass skips letters (@), digits (#) or punctuation (.).
@@ -216,7 +198,7 @@ func readName(s []byte, names []string, letters int, to *int) (rest []byte, ok b
 	return s[len(word):], found == 1
 }
 
-func twoDigitYear(year int) int {
+func twoDigitYear[T int | int64](year T) T {
 	if year < 100 {
 		return value.FullYear(year)
 	}
@@ -277,8 +259,4 @@ func (w weekField) day(year, weekDay int) (_ value.Time, ok bool) {
 	}
 	t := value.FromDays(n)
 	return t, t != 0
-}
-
-func (p *formatted) time() value.Time {
-	return value.MakeTime(p.year, p.month, p.day, p.hour, p.minute, p.second, p.micros)
 }
