@@ -14,41 +14,39 @@ import (
 // timeFunctions take dates apart. Those that need a real day give NULL for a date with a zero month or day.
 func timeFunctions() functions {
 	return functions{
-		tipb.ScalarFuncSig_Year:             {spec: "t:i", total: true, bind: bindYear},
-		tipb.ScalarFuncSig_Month:            {spec: "t:i", total: true, bind: bindPart(value.Time.Month)},
-		tipb.ScalarFuncSig_DayOfMonth:       {spec: "t:i", total: true, bind: bindPart(value.Time.Day)},
-		tipb.ScalarFuncSig_Quarter:          {spec: "t:i", total: true, bind: bindPart(value.Time.Quarter)},
-		tipb.ScalarFuncSig_Hour:             {spec: "u:i", bind: bindPart(hourOf)},
-		tipb.ScalarFuncSig_Minute:           {spec: "u:i", bind: bindPart(minuteOf)},
-		tipb.ScalarFuncSig_Second:           {spec: "u:i", bind: bindPart(secondOf)},
-		tipb.ScalarFuncSig_MicroSecond:      {spec: "u:i", bind: bindPart(microsecondOf)},
-		tipb.ScalarFuncSig_TimeToSec:        {spec: "u:i", row: timeToSecRow},
-		tipb.ScalarFuncSig_Date:             {spec: "t:t", bind: bindDate, cheap: true},
-		tipb.ScalarFuncSig_DayOfWeek:        {spec: "t:i", row: dayRow(func(t value.Time) int { return (t.Weekday()+1)%7 + 1 })},
-		tipb.ScalarFuncSig_WeekDay:          {spec: "t:i", row: dayRow(value.Time.Weekday)},
-		tipb.ScalarFuncSig_DayOfYear:        {spec: "t:i", row: dayRow(value.Time.YearDay)},
-		tipb.ScalarFuncSig_WeekOfYear:       {spec: "t:i", row: dayRow(func(t value.Time) int { return t.Week(3) })},
-		tipb.ScalarFuncSig_ToDays:           {spec: "t:i", row: dayRow(value.Time.ToDays)},
-		tipb.ScalarFuncSig_ToSeconds:        {spec: "t:i", row: dayRow(toSeconds)},
-		tipb.ScalarFuncSig_WeekWithoutMode:  {spec: "t:i", row: dayRow(func(t value.Time) int { return t.Week(0) })},
-		tipb.ScalarFuncSig_WeekWithMode:     {spec: "ti:i", row: weekRow(value.Time.Week)},
-		tipb.ScalarFuncSig_YearWeekWithMode: {spec: "ti:i", row: weekRow(value.Time.YearWeek)},
-		tipb.ScalarFuncSig_YearWeekWithoutMode: {spec: "t:i", row: dayRow(func(t value.Time) int {
-			return t.YearWeek(0)
-		})},
-		tipb.ScalarFuncSig_MonthName:       {spec: "t:s", row: monthNameRow},
-		tipb.ScalarFuncSig_DayName:         {spec: "t:s", row: dayNameRow},
-		tipb.ScalarFuncSig_LastDay:         {spec: "t:t", row: lastDayRow},
-		tipb.ScalarFuncSig_DateDiff:        {spec: "tt:i", row: dateDiffRow},
-		tipb.ScalarFuncSig_TimestampDiff:   {spec: "stt:i", bind: bindTimestampDiff},
-		tipb.ScalarFuncSig_ExtractDatetime: {spec: "st:i", bind: bindExtractTime},
-		tipb.ScalarFuncSig_ExtractDuration: {spec: "su:i", row: extractDurationRow},
-		tipb.ScalarFuncSig_DateFormatSig:   {spec: "ts:s", bind: bindDateFormat},
-		tipb.ScalarFuncSig_TimeFormat:      {spec: "us:s", row: timeFormatRow},
-		tipb.ScalarFuncSig_FromDays:        {spec: "i:t", row: fromDaysRow},
-		tipb.ScalarFuncSig_MakeDate:        {spec: "ii:t", row: makeDateRow},
-		tipb.ScalarFuncSig_PeriodAdd:       {spec: "ii:i", row: periodAddRow},
-		tipb.ScalarFuncSig_PeriodDiff:      {spec: "ii:i", row: periodDiffRow},
+		tipb.ScalarFuncSig_Year:                {spec: "t:i", total: true, bind: bindYear},
+		tipb.ScalarFuncSig_Month:               {spec: "t:i", total: true, bind: bindPart(value.Time.Month)},
+		tipb.ScalarFuncSig_DayOfMonth:          {spec: "t:i", total: true, bind: bindPart(value.Time.Day)},
+		tipb.ScalarFuncSig_Quarter:             {spec: "t:i", total: true, bind: bindPart(value.Time.Quarter)},
+		tipb.ScalarFuncSig_Hour:                {spec: "u:i", bind: bindPart(hourOf)},
+		tipb.ScalarFuncSig_Minute:              {spec: "u:i", bind: bindPart(minuteOf)},
+		tipb.ScalarFuncSig_Second:              {spec: "u:i", bind: bindPart(secondOf)},
+		tipb.ScalarFuncSig_MicroSecond:         {spec: "u:i", bind: bindPart(microsecondOf)},
+		tipb.ScalarFuncSig_TimeToSec:           {spec: "u:i", row: timeToSecRow},
+		tipb.ScalarFuncSig_Date:                {spec: "t:t", bind: bindDate, cheap: true},
+		tipb.ScalarFuncSig_DayOfWeek:           {spec: "t:i", row: dayRow(func(t value.Time) int { return (t.Weekday()+1)%7 + 1 })},
+		tipb.ScalarFuncSig_WeekDay:             {spec: "t:i", row: dayRow(value.Time.Weekday)},
+		tipb.ScalarFuncSig_DayOfYear:           {spec: "t:i", row: dayRow(value.Time.YearDay)},
+		tipb.ScalarFuncSig_WeekOfYear:          {spec: "t:i", row: dayRow(func(t value.Time) int { return t.Week(3) })},
+		tipb.ScalarFuncSig_ToDays:              {spec: "t:i", row: dayRow(value.Time.ToDays)},
+		tipb.ScalarFuncSig_ToSeconds:           {spec: "t:i", row: dayRow(toSeconds)},
+		tipb.ScalarFuncSig_WeekWithoutMode:     {spec: "t:i", row: weekRow(value.Time.Week)},
+		tipb.ScalarFuncSig_WeekWithMode:        {spec: "ti:i", row: weekRow(value.Time.Week)},
+		tipb.ScalarFuncSig_YearWeekWithMode:    {spec: "ti:i", row: weekRow(value.Time.YearWeek)},
+		tipb.ScalarFuncSig_YearWeekWithoutMode: {spec: "t:i", row: weekRow(value.Time.YearWeek)},
+		tipb.ScalarFuncSig_MonthName:           {spec: "t:s", row: monthNameRow},
+		tipb.ScalarFuncSig_DayName:             {spec: "t:s", row: dayNameRow},
+		tipb.ScalarFuncSig_LastDay:             {spec: "t:t", row: lastDayRow},
+		tipb.ScalarFuncSig_DateDiff:            {spec: "tt:i", row: dateDiffRow},
+		tipb.ScalarFuncSig_TimestampDiff:       {spec: "stt:i", bind: bindTimestampDiff},
+		tipb.ScalarFuncSig_ExtractDatetime:     {spec: "st:i", bind: bindExtractTime},
+		tipb.ScalarFuncSig_ExtractDuration:     {spec: "su:i", row: extractRow},
+		tipb.ScalarFuncSig_DateFormatSig:       {spec: "ts:s", bind: bindDateFormat},
+		tipb.ScalarFuncSig_TimeFormat:          {spec: "us:s", row: timeFormatRow},
+		tipb.ScalarFuncSig_FromDays:            {spec: "i:t", row: fromDaysRow},
+		tipb.ScalarFuncSig_MakeDate:            {spec: "ii:t", row: makeDateRow},
+		tipb.ScalarFuncSig_PeriodAdd:           {spec: "ii:i", row: periodAddRow},
+		tipb.ScalarFuncSig_PeriodDiff:          {spec: "ii:i", row: periodDiffRow},
 	}
 }
 
@@ -138,14 +136,11 @@ func weekRow(fn func(t value.Time, mode int) int) rowFn {
 		if t.HasZeroInDate() {
 			return f.notADay(i, t, f.args[0])
 		}
-		return f.setInt(i, fn(t, int(f.a[1].int(i)&7)))
+		return f.setInt(i, fn(t, int(f.optional(1, i, 0)&7)))
 	}
 }
 
-func toSeconds(t value.Time) int {
-	h, m, s, _ := t.Clock()
-	return t.ToDays()*86400 + h*3600 + m*60 + s
-}
+func toSeconds(t value.Time) int { return t.ToDays()*secondsPerDay + int(secondOfDay(t)) }
 
 // clockField returns the number of whole units in the absolute value of d.
 func clockField(d value.Duration, unit time.Duration) int { return int(time.Duration(d).Abs() / unit) }
@@ -156,13 +151,7 @@ func secondOf(d value.Duration) int      { return clockField(d, time.Second) % 6
 func microsecondOf(d value.Duration) int { return clockField(d, time.Microsecond) % 1e6 }
 
 func timeToSecRow(f *frame, i int) error {
-	neg, h, m, s, _ := f.a[0].dur(i).Fields()
-	n := h*3600 + m*60 + s
-	if neg {
-		n = -n
-	}
-	f.out.i64[i] = n
-	return nil
+	return f.setInt(i, int(time.Duration(f.a[0].dur(i))/time.Second))
 }
 
 func dateRow(f *frame, i int) error {
@@ -268,7 +257,7 @@ func timestampDiffRow(f *frame, i int) error {
 
 // bindExtractTime reads a unit that is the same for all rows once a batch.
 func bindExtractTime(*frame) (kernel, error) {
-	each := eachRow(extractTimeRow)
+	each := eachRow(extractRow)
 	return func(f *frame, rows rowset) error {
 		if rows.len() == 0 || !f.a[0].isConst() {
 			return each(f, rows)
@@ -285,22 +274,16 @@ func bindExtractTime(*frame) (kernel, error) {
 	}, nil
 }
 
-func extractTimeRow(f *frame, i int) error {
+// extractRow is EXTRACT from a datetime or a time.
+func extractRow(f *frame, i int) error {
 	unit, err := f.unitAt(0, i)
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case f.args[1].Tp == column.TypeDuration:
+		return f.setInt(i, int(f.a[1].dur(i).Extract(unit)))
 	}
-	f.out.i64[i] = f.a[1].time(i).Extract(unit)
-	return nil
-}
-
-func extractDurationRow(f *frame, i int) error {
-	unit, err := f.unitAt(0, i)
-	if err != nil {
-		return err
-	}
-	f.out.i64[i] = f.a[1].dur(i).Extract(unit)
-	return nil
+	return f.setInt(i, int(f.a[1].time(i).Extract(unit)))
 }
 
 func fromDaysRow(f *frame, i int) error {
@@ -317,13 +300,10 @@ func fromDaysRow(f *frame, i int) error {
 // makeDateRow is MAKEDATE(year, day of year); years below 100 have MySQL's two-digit meaning.
 func makeDateRow(f *frame, i int) error {
 	year, day := f.a[0].int(i), f.a[1].int(i)
-	if f.a[1].kind == column.Uint64 && day < 0 || day < 1 || day > 4e6 || year < 0 || year > 9999 {
+	if day < 1 || day > 4e6 || year < 0 || year > 9999 {
 		return f.setNull(i)
 	}
-	if year < 100 {
-		year = value.FullYear(year)
-	}
-	t, ok := value.MakeTime(int(year), 1, 1, 0, 0, 0, 0).AddInterval(value.Interval{Days: day - 1})
+	t, ok := value.MakeTime(twoDigitYear(int(year)), 1, 1, 0, 0, 0, 0).AddInterval(value.Interval{Days: day - 1})
 	if !ok {
 		return f.setNull(i)
 	}
@@ -337,10 +317,7 @@ func periodMonths(period int64) (months int64, ok bool) {
 	if period <= 0 || month == 0 || month > 12 || year > 9999 {
 		return 0, false
 	}
-	if year < 100 {
-		year = value.FullYear(year)
-	}
-	return year*12 + month - 1, true
+	return twoDigitYear(year)*12 + month - 1, true
 }
 
 func wrongPeriod(name string) error {

@@ -31,25 +31,15 @@ func timeMakers() functions {
 
 // makeTimeRow is MAKETIME(hour, minute, second): minutes and seconds out of range make NULL, hours are clamped.
 func makeTimeRow(f *frame, i int) error {
-	hour, minute, second := f.a[0].int(i), f.a[1].int(i), f.a[2].real(i)
+	hour, minute, second := f.a[0].uint(i), f.a[1].int(i), f.a[2].real(i)
 	if minute < 0 || minute > 59 || !(second >= 0 && second < 60) {
 		return f.setNull(i)
 	}
 	neg := f.a[0].negInt(i)
-	if hour > 839 || hour < -839 || f.a[0].kind == column.Uint64 && hour < 0 {
-		hour = 839
-	}
-	if hour < 0 {
+	if neg {
 		hour = -hour
 	}
-	micros := int64(math.Round(second * 1e6))
-	d := value.MakeDuration(neg, hour, minute, 0, 0)
-	if neg {
-		d -= value.Duration(micros * 1000)
-	} else {
-		d += value.Duration(micros * 1000)
-	}
-	return f.putClampedDur(i, d)
+	return f.putClampedDur(i, value.MakeDuration(neg, int64(min(hour, 839)), minute, 0, int64(math.Round(second*1e6))))
 }
 
 func secToTimeRow(f *frame, i int) error {
@@ -77,7 +67,7 @@ const codeUnknown = 1105
 // warnIfRepeated warns if the TIMESTAMP t, which is taken to be the instant first, may be a later one. The planner avoids the
 // function where it knows the instant.
 func (f *frame) warnIfRepeated(t value.Time, first time.Time) {
-	if _, end := first.ZoneBounds(); !end.IsZero() && end.Sub(first) <= 24*time.Hour && t.ComesTwice(f.ctx.zone()) {
+	if changesWithin(first, 24*time.Hour) && t.ComesTwice(f.ctx.zone()) {
 		f.ctx.Warnings.Add(value.Errorf(codeUnknown,
 			"TIMESTAMP '%s' occurs twice in this time zone; UNIX_TIMESTAMP assumes the first. "+
 				"SET time_zone = '+00:00' keeps the instant",
