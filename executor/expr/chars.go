@@ -113,12 +113,7 @@ func (c *chars) position(s, p []byte) int {
 }
 
 // count is the number of characters.
-func (c *chars) count(s []byte) int {
-	if c.binary {
-		return len(s)
-	}
-	return runeCount(s)
-}
+func (c *chars) count(s []byte) int { return runes(s, c.binary) }
 
 // runeCount is utf8.RuneCount, which copies any text that is not ASCII. It counts the continuation bytes of valid text,
 // eight at a time.

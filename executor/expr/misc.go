@@ -47,13 +47,10 @@ func testRow(test func(s []byte) bool) rowFn {
 // inetAtonRow reads one to four numbers: the last one fills what the others leave.
 func inetAtonRow(f *frame, i int) error {
 	parts := bytes.Split(f.a[0].str(i), []byte{'.'})
-	if len(parts) > 4 {
-		return f.wrongValue(i, "string", f.a[0].str(i), "inet_aton")
-	}
 	n := uint64(0)
 	for k, p := range parts {
 		b, err := strconv.ParseUint(string(p), 10, 8)
-		if err != nil || p[0] == '+' {
+		if err != nil || len(parts) > 4 {
 			return f.wrongValue(i, "string", f.a[0].str(i), "inet_aton")
 		}
 		if k == len(parts)-1 {

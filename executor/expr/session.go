@@ -1,8 +1,6 @@
 package expr
 
 import (
-	"bytes"
-
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
@@ -103,26 +101,4 @@ func sessionCallRow(f *frame, i int) error {
 }
 
 // datumAt returns a copy of the value in row i.
-func datumAt(v *vec, ft *tipb.FieldType, i int) datum.Datum {
-	if v.null(i) {
-		return datum.Datum{}
-	}
-	if isEnum(ft) {
-		return datum.NewUint64(v.uint(i)).Of(ft)
-	}
-	switch evalType(ft) {
-	case etInt:
-		return datum.NewInt64(v.int(i)).Of(ft)
-	case etReal:
-		return datum.NewFloat64(v.real(i))
-	case etDecimal:
-		return datum.NewDecimal(v.dec(i))
-	case etTime:
-		return datum.NewTime(v.time(i))
-	case etDuration:
-		return datum.NewDuration(v.dur(i))
-	case etJSON:
-		return datum.NewJSON(bytes.Clone(v.str(i)))
-	}
-	return datum.NewBytes(bytes.Clone(v.str(i)))
-}
+func datumAt(v *vec, ft *tipb.FieldType, i int) datum.Datum { return v.datum(i, ft).Of(ft).Clone() }

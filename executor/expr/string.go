@@ -2,6 +2,7 @@ package expr
 
 import (
 	"bytes"
+	"math/bits"
 	"slices"
 	"sync"
 	"unicode"
@@ -168,22 +169,30 @@ func concatWSRow(f *frame, i int) error {
 	if f.a[0].null(i) {
 		return f.setNull(i)
 	}
-	sep, first, start := f.a[0].str(i), true, len(f.out.data)
-	for _, a := range f.a[1:] {
-		if a.null(i) {
-			continue
-		}
-		if !first {
-			f.out.data = append(f.out.data, sep...)
-		}
-		first = false
-		f.out.data = append(f.out.data, a.str(i)...)
-	}
-	if len(f.out.data)-start > f.ctx.packet() {
+	out := appendJoined(f.out.data, f.a[0].str(i), f.a[1:], i, 0)
+	if len(out)-len(f.out.data) > f.ctx.packet() {
 		return f.tooLong(i, "concat_ws")
 	}
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, out)
+}
+
+// makeSetRow joins the strings whose bit is set; NULL strings are left out.
+func makeSetRow(f *frame, i int) error {
+	if f.a[0].null(i) {
+		return f.setNull(i)
+	}
+	return f.putAppended(i, appendJoined(f.out.data, []byte(","), f.a[1:min(len(f.a), 1+64)], i, ^f.a[0].uint(i)))
+}
+
+// appendJoined appends the strings of row i with sep between them. It leaves out NULLs, and those whose bit is set in omitted.
+func appendJoined(dst, sep []byte, strs []*vec, i int, omitted uint64) []byte {
+	var before []byte
+	for k, a := range strs {
+		if omitted>>k&1 == 0 && !a.null(i) {
+			dst, before = append(append(dst, before...), a.str(i)...), sep
+		}
+	}
+	return dst
 }
 
 // caseRow converts case; strings of bytes stay as they are.
@@ -248,22 +257,15 @@ const (
 )
 
 func trimRow(f *frame, i int) error {
-	s, cut, direction := f.a[0].str(i), f.a[1].str(i), int64(trimBoth)
-	if len(f.a) == 3 {
-		direction = f.a[2].int(i)
-	}
+	s, cut, direction := f.a[0].str(i), f.a[1].str(i), f.optional(2, i, trimBoth)
 	if len(cut) == 0 {
 		return f.put(i, s)
 	}
-	if direction != trimTrailing {
-		for bytes.HasPrefix(s, cut) {
-			s = s[len(cut):]
-		}
+	for direction != trimTrailing && bytes.HasPrefix(s, cut) {
+		s = s[len(cut):]
 	}
-	if direction != trimLeading {
-		for bytes.HasSuffix(s, cut) {
-			s = s[:len(s)-len(cut)]
-		}
+	for direction != trimLeading && bytes.HasSuffix(s, cut) {
+		s = s[:len(s)-len(cut)]
 	}
 	return f.put(i, s)
 }
@@ -278,11 +280,7 @@ func replaceRow(f *frame, i int) error {
 		return f.tooLong(i, "replace")
 	}
 	out := f.out.data
-	for {
-		at := indexOf(s, from)
-		if at < 0 {
-			break
-		}
+	for at := indexOf(s, from); at >= 0; at = indexOf(s, from) {
 		out = append(append(out, s[:at]...), to...)
 		s = s[at+len(from):]
 	}
@@ -292,7 +290,7 @@ func replaceRow(f *frame, i int) error {
 // substringIndexRow is what stands before the count-th delimiter, or after it counting from the right.
 func substringIndexRow(f *frame, i int) error {
 	s, delim, count := f.a[0].str(i), f.a[1].str(i), f.a[2].int(i)
-	if len(delim) == 0 || len(s) == 0 || count == 0 && !f.a[2].negInt(i) {
+	if len(delim) == 0 || len(s) == 0 || count == 0 {
 		return f.put(i, nil)
 	}
 	if !f.a[2].negInt(i) {
@@ -322,17 +320,21 @@ func repeatRow(f *frame, i int) error {
 	if len(s)*n > f.ctx.packet() {
 		return f.tooLong(i, "repeat")
 	}
-	from, size := len(f.out.data), len(s)*n
-	if from+size > maxBatchBytes {
+	if len(f.out.data)+len(s)*n > maxBatchBytes {
 		return tooLarge()
 	}
-	f.out.data = slices.Grow(f.out.data, size)[:from+size]
-	out := f.out.data[from:]
-	for done := copy(out, s); done > 0 && done < size; {
+	return f.putAppended(i, appendRepeated(f.out.data, s, n))
+}
+
+// appendRepeated appends s n times.
+func appendRepeated(dst, s []byte, n int) []byte {
+	from, size := len(dst), len(s)*n
+	dst = slices.Grow(dst, size)[:from+size]
+	out := dst[from:]
+	for done := copy(out, s); done < size; {
 		done += copy(out[done:], out[:done])
 	}
-	f.out.end(i)
-	return nil
+	return dst
 }
 
 func spaceRow(f *frame, i int) error {
@@ -340,42 +342,15 @@ func spaceRow(f *frame, i int) error {
 	if n > f.ctx.packet() {
 		return f.tooLong(i, "space")
 	}
-	for range n {
-		f.out.data = append(f.out.data, ' ')
-	}
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, appendRepeated(f.out.data, []byte(" "), n))
 }
 
 func eltRow(f *frame, i int) error {
-	if f.a[0].null(i) || f.a[0].negInt(i) {
-		return f.setNull(i)
-	}
 	n := f.a[0].uint(i)
-	if n < 1 || n >= uint64(len(f.a)) || f.a[n].null(i) {
+	if f.a[0].null(i) || n < 1 || n >= uint64(len(f.a)) || f.a[n].null(i) {
 		return f.setNull(i)
 	}
 	return f.put(i, f.a[n].str(i))
-}
-
-// makeSetRow joins the strings whose bit is set; NULL strings are left out.
-func makeSetRow(f *frame, i int) error {
-	if f.a[0].null(i) {
-		return f.setNull(i)
-	}
-	bits, first := f.a[0].uint(i), true
-	for k, a := range f.a[1:] {
-		if k > 63 || bits>>k&1 == 0 || a.null(i) {
-			continue
-		}
-		if !first {
-			f.out.data = append(f.out.data, ',')
-		}
-		first = false
-		f.out.data = append(f.out.data, a.str(i)...)
-	}
-	f.out.end(i)
-	return nil
 }
 
 // charRow writes each number as its bytes, the most significant first; NULLs are left out.
@@ -384,12 +359,9 @@ func charRow(f *frame, i int) error {
 		if a.null(i) {
 			continue
 		}
-		n, started := uint32(a.int(i)), false
-		for shift := 24; shift >= 0; shift -= 8 {
-			b := byte(n >> shift)
-			if started = started || b != 0 || shift == 0; started {
-				f.out.data = append(f.out.data, b)
-			}
+		n := uint32(a.int(i))
+		for shift := (bits.Len32(n|1) - 1) / 8 * 8; shift >= 0; shift -= 8 {
+			f.out.data = append(f.out.data, byte(n>>shift))
 		}
 	}
 	f.out.end(i)

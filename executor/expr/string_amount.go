@@ -1,8 +1,8 @@
 package expr
 
 import (
+	"fmt"
 	"math"
-	"strconv"
 )
 
 // amountUnit is a display unit. It is used for amounts of at least size.
@@ -29,24 +29,13 @@ func formatPicoTimeRow(f *frame, i int) error { return f.putAmount(i, timeUnits,
 // width characters.
 func (f *frame) putAmount(i int, units []amountUnit, width int) error {
 	x := f.a[0].real(i)
-	unit := units[len(units)-1]
-	for _, u := range units {
-		if math.Abs(x) >= u.size {
-			unit = u
-			break
+	for _, unit := range units[:len(units)-1] {
+		switch n := x / unit.size; {
+		case math.Abs(n) >= 1e5:
+			return f.putAppended(i, fmt.Appendf(f.out.data, "%.2e %s", n, unit.name))
+		case math.Abs(x) >= unit.size:
+			return f.putAppended(i, fmt.Appendf(f.out.data, "%.2f %s", n, unit.name))
 		}
 	}
-	var text []byte
-	switch n := x / unit.size; {
-	case unit.size == 1:
-		text = strconv.AppendInt(nil, int64(n), 10)
-		for range width - len(text) {
-			f.out.data = append(f.out.data, ' ')
-		}
-	case math.Abs(n) >= 1e5:
-		text = strconv.AppendFloat(nil, n, 'e', 2, 64)
-	default:
-		text = strconv.AppendFloat(nil, n, 'f', 2, 64)
-	}
-	return f.putAppended(i, append(append(append(f.out.data, text...), ' '), unit.name...))
+	return f.putAppended(i, fmt.Appendf(f.out.data, "%*d %s", width, int64(x), units[len(units)-1].name))
 }

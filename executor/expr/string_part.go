@@ -75,7 +75,7 @@ func insertRow(binary bool) rowFn {
 	return func(f *frame, i int) error {
 		s, pos, insert := f.a[0].str(i), f.a[1].int(i), f.a[3].str(i)
 		n := int64(runes(s, binary))
-		if f.a[1].negInt(i) || pos < 1 || pos > n {
+		if pos < 1 || pos > n {
 			return f.put(i, s)
 		}
 		length := f.a[2].int(i)
@@ -116,15 +116,10 @@ func padRow(left bool) func(binary bool) rowFn {
 			if want*width > f.ctx.packet() {
 				return f.tooLong(i, "pad")
 			}
-			if !left {
-				f.out.data = append(f.out.data, s...)
-			}
-			f.out.data = appendPad(f.out.data, pad, want-have, binary)
 			if left {
-				f.out.data = append(f.out.data, s...)
+				return f.putAppended(i, append(appendPad(f.out.data, pad, want-have, binary), s...))
 			}
-			f.out.end(i)
-			return nil
+			return f.putAppended(i, appendPad(append(f.out.data, s...), pad, want-have, binary))
 		}
 	}
 }

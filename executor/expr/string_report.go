@@ -83,14 +83,9 @@ func (f *frame) group(i int, text []byte) error {
 // exportSetRow writes one word for each bit that is set and another for each that is not, the lowest first.
 func exportSetRow(f *frame, i int) error {
 	bits, on, off := f.a[0].uint(i), f.a[1].str(i), f.a[2].str(i)
-	sep, count := []byte{','}, int64(64)
+	sep, count := []byte{','}, min(uint64(f.optional(4, i, 64)), 64) // a negative count is 64 too
 	if len(f.a) > 3 {
 		sep = f.a[3].str(i)
-	}
-	if len(f.a) > 4 {
-		if count = f.a[4].int(i); count < 0 || count > 64 {
-			count = 64
-		}
 	}
 	if (len(on)+len(off)+len(sep))*64 > f.ctx.packet() {
 		return f.tooLong(i, "export_set")
@@ -117,11 +112,7 @@ func octStringRow(f *frame, i int) error {
 // getFormatRow is GET_FORMAT(type, country).
 func getFormatRow(f *frame, i int) error {
 	kind, country := string(f.a[0].str(i)), string(upperText(nil, f.a[1].str(i)))
-	formats, ok := dateFormats[kind]
-	if !ok {
-		return f.put(i, nil)
-	}
-	return f.put(i, []byte(formats[country]))
+	return f.put(i, []byte(dateFormats[kind][country]))
 }
 
 var dateFormats = map[string]map[string]string{

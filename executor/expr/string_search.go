@@ -10,25 +10,18 @@ import (
 
 // searchFunctions look for strings in strings, by the collation.
 func searchFunctions() functions {
-	out := functions{
-		tipb.ScalarFuncSig_FindInSet: {spec: "ss:i", bind: bindFindInSet},
+	return functions{
+		tipb.ScalarFuncSig_FindInSet:       {spec: "ss:i", bind: bindFindInSet},
+		tipb.ScalarFuncSig_Instr:           {spec: "ss:i", bind: locateForm{binary: true, swapped: true}.bind},
+		tipb.ScalarFuncSig_InstrUTF8:       {spec: "ss:i", bind: locateForm{swapped: true}.bind},
+		tipb.ScalarFuncSig_Locate2Args:     {spec: "ss:i", bind: locateForm{binary: true}.bind},
+		tipb.ScalarFuncSig_Locate2ArgsUTF8: {spec: "ss:i", bind: locateForm{}.bind},
+		tipb.ScalarFuncSig_Locate3Args:     {spec: "ssi:i", bind: locateForm{binary: true}.bind},
+		tipb.ScalarFuncSig_Locate3ArgsUTF8: {spec: "ssi:i", bind: locateForm{}.bind},
+		tipb.ScalarFuncSig_FieldInt:        {spec: "ii*:i", nulls: true, bind: bindField},
+		tipb.ScalarFuncSig_FieldReal:       {spec: "rr*:i", nulls: true, bind: bindField},
+		tipb.ScalarFuncSig_FieldString:     {spec: "ss*:i", nulls: true, bind: bindField},
 	}
-	for sig, form := range map[tipb.ScalarFuncSig]locateForm{
-		tipb.ScalarFuncSig_Instr:           {binary: true, swapped: true},
-		tipb.ScalarFuncSig_InstrUTF8:       {swapped: true},
-		tipb.ScalarFuncSig_Locate2Args:     {binary: true},
-		tipb.ScalarFuncSig_Locate2ArgsUTF8: {},
-	} {
-		out[sig] = function{spec: "ss:i", bind: form.bind}
-	}
-	out[tipb.ScalarFuncSig_Locate3Args] = function{spec: "ssi:i", bind: locateForm{binary: true}.bind}
-	out[tipb.ScalarFuncSig_Locate3ArgsUTF8] = function{spec: "ssi:i", bind: locateForm{}.bind}
-	for letter, sig := range map[string]tipb.ScalarFuncSig{
-		"i": tipb.ScalarFuncSig_FieldInt, "r": tipb.ScalarFuncSig_FieldReal, "s": tipb.ScalarFuncSig_FieldString,
-	} {
-		out[sig] = function{spec: letter + letter + "*:i", nulls: true, bind: bindField}
-	}
-	return out
 }
 
 // locateForm distinguishes INSTR(s, sub) from LOCATE(sub, s [, from]), and bytes from characters.

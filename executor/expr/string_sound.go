@@ -73,14 +73,9 @@ func bindWeightString(f *frame) (kernel, error) {
 			missing = n - runes(s, binary)
 		}
 		if c.PadSpace() && c.CaseInsensitive() { // AppendKey drops trailing spaces
-			missing += len(s) - len(value.TrimSpaces(s))
+			missing += trailingSpaces(s)
 		}
-		f.out.data = weights(f.out.data, s)
-		for range missing {
-			f.out.data = append(f.out.data, space...)
-		}
-		f.out.end(i)
-		return nil
+		return f.putAppended(i, appendRepeated(weights(f.out.data, s), space, missing))
 	}), nil
 }
 

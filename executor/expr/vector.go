@@ -46,9 +46,7 @@ func vectorBody(v []byte) []byte {
 	return v[4 : 4+4*n]
 }
 
-func element(body []byte, k int) float64 {
-	return float64(math.Float32frombits(binary.LittleEndian.Uint32(body[4*k:])))
-}
+func element(body []byte, k int) float64 { return float64(value.VectorElement(body, k)) }
 
 func vectorConstant(c *constNode, val []byte) error {
 	if c.ft.Tp != column.TypeVector {
@@ -105,7 +103,7 @@ func parseVectorRow(f *frame, i int) error {
 		if err != nil || math.IsInf(x, 0) || math.IsNaN(x) {
 			return bad
 		}
-		out = binary.LittleEndian.AppendUint32(out, math.Float32bits(float32(x)))
+		out = value.AppendVectorElement(out, float32(x))
 	}
 	return f.put(i, out)
 }
