@@ -23,7 +23,6 @@ import (
 type icuPattern struct {
 	text  string
 	wide  bool
-	out   strings.Builder
 	meter *workMeter // nil: translations and searches have no limits
 	// backtrack is set if the pattern uses a feature that only the backtracking engine supports.
 	backtrack bool
@@ -103,36 +102,37 @@ func errBadSet() error {
 
 // translate returns the whole translated pattern.
 func (p *icuPattern) translate() (string, error) {
+	var out strings.Builder
 	for i := 0; i < len(p.text); {
-		var n int
-		var err error
-		switch c := p.text[i]; {
-		case c == '\\':
-			n, err = p.escape(i)
-		case c == '[':
-			var set string
-			if set, n, err = p.set(i, 0); err == nil {
-				p.out.WriteString(set)
-			}
-		case c == '(':
-			n = p.group(i)
-		case c == '.' && p.wide && !p.dotAll:
-			p.out.WriteString(`[^` + lineEnds + `]`)
-			n = 1
-		case (c == '*' || c == '+' || c == '?' || c == '}') && i+1 < len(p.text) && p.text[i+1] == '+':
-			return "", errRegexpFeature("possessive quantifiers")
-		default:
-			p.dollar = p.dollar || c == '$'
-			p.leftContext = p.leftContext || c == '^'
-			p.out.WriteByte(c)
-			n = 1
-		}
+		text, n, err := p.item(i)
 		if err != nil {
 			return "", err
 		}
+		out.WriteString(text)
 		i += n
 	}
-	return p.out.String(), nil
+	return out.String(), nil
+}
+
+// item translates what begins at i, outside of a set, and returns its length.
+func (p *icuPattern) item(i int) (text string, n int, err error) {
+	switch c := p.text[i]; {
+	case c == '\\':
+		return p.escape(i)
+	case c == '[':
+		return p.set(i, 0)
+	case c == '(':
+		return "(", p.group(i), nil
+	case c == '.' && p.wide && !p.dotAll:
+		return `[^` + lineEnds + `]`, 1, nil
+	case (c == '*' || c == '+' || c == '?' || c == '}') && i+1 < len(p.text) && p.text[i+1] == '+':
+		return "", 0, errRegexpFeature("possessive quantifiers")
+	case c == '$':
+		p.dollar = true
+	case c == '^':
+		p.leftContext = true
+	}
+	return p.text[i : i+1], 1, nil
 }
 
 var (
@@ -140,10 +140,9 @@ var (
 	namedReference = regexp.MustCompile(`^\\k<(\w+)>`)
 )
 
-// group translates the parenthesis at i, and returns its length. It removes a name, because the backtracking engine would number a
-// named group after all others.
+// group records the parenthesis at i, and returns its length. That includes a name, which is removed because the backtracking
+// engine would number a named group after all others.
 func (p *icuPattern) group(i int) int {
-	p.out.WriteByte('(')
 	if !strings.HasPrefix(p.text[i:], "(?") {
 		p.groups++
 		return 1
@@ -161,57 +160,40 @@ func (p *icuPattern) group(i int) int {
 }
 
 // escape translates the escape at i, outside of a set, and returns its length.
-func (p *icuPattern) escape(i int) (n int, err error) {
+func (p *icuPattern) escape(i int) (text string, n int, err error) {
 	if i+1 == len(p.text) {
-		return 0, value.Errorf(3689, "Unrecognized escape sequence in regular expression.")
+		return "", 0, value.Errorf(3689, "Unrecognized escape sequence in regular expression.")
 	}
 	switch c := p.text[i+1]; c {
 	case 'b', 'B':
 		p.backtrack, p.leftContext = p.backtrack || p.wide, true // Go's \b is ASCII-only
 		if p.wide {
-			p.out.WriteString(wideBoundaries[c])
-			return 2, nil
+			return wideBoundaries[c], 2, nil
 		}
 	case 'A':
 		p.leftContext = true
 	case 'Q':
 		literal, _, _ := strings.Cut(p.text[i+2:], `\E`)
-		p.out.WriteString(quoteLiteral(literal))
-		return min(len(literal)+4, len(p.text)-i), nil
+		return quoteLiteral(literal), min(len(literal)+4, len(p.text)-i), nil
 	case 'k':
 		if named := namedReference.FindStringSubmatch(p.text[i:]); named != nil && p.groupNames[named[1]] > 0 {
 			p.backtrack = true
-			p.out.WriteString(`\k<` + strconv.Itoa(p.groupNames[named[1]]) + `>`)
-			return len(named[0]), nil
+			return `\k<` + strconv.Itoa(p.groupNames[named[1]]) + `>`, len(named[0]), nil
 		}
 	case 'R':
-		p.out.WriteString(`(?:\r\n|[` + lineEnds + `])`)
-		return 2, nil
+		return `(?:\r\n|[` + lineEnds + `])`, 2, nil
 	case 'Z', 'G':
 		p.backtrack = true
 	case 'X':
-		return 0, errRegexpFeature(`\X`)
+		return "", 0, errRegexpFeature(`\X`)
 	default:
 		member, n, err := p.member(i)
-		if err != nil {
-			return 0, err
-		}
-		if p.isClass(c) {
+		if asciiClasses[c|0x20] != "" || p.wide && wideClasses[c|0x20] != "" { // a class translates to a list of set members
 			member = "[" + member + "]"
 		}
-		p.out.WriteString(member)
-		return n, nil
+		return member, n, err
 	}
-	p.out.WriteString(p.text[i : i+2])
-	return 2, nil
-}
-
-// isClass reports whether the escape \c translates to a list of set members.
-func (p *icuPattern) isClass(c byte) bool {
-	if _, ok := asciiClasses[c|0x20]; ok {
-		return true
-	}
-	return p.wide && wideClasses[c|0x20] != ""
+	return p.text[i : i+2], 2, nil
 }
 
 // quoteLiteral escapes text so that it matches itself.
@@ -403,15 +385,7 @@ func combineSets(a, op, b string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	switch op {
-	case "&&":
-		x = complement(unionRanges(complement(x), complement(y)))
-	case "--":
-		x = complement(unionRanges(complement(x), y))
-	default:
-		x = unionRanges(x, y)
-	}
-	if len(x) == 0 {
+	if x = combineRanges(x, op, y); len(x) == 0 {
 		return "^\x00-\U0010ffff", nil
 	}
 	var out strings.Builder
@@ -446,38 +420,27 @@ func setRanges(members string) ([]rune, error) {
 	return nil, nil
 }
 
-// unionRanges returns the union of two lists of ranges.
-func unionRanges(a, b []rune) []rune {
-	pairs := make([][2]rune, 0, (len(a)+len(b))/2)
-	for _, list := range [][]rune{a, b} {
-		for k := 0; k < len(list); k += 2 {
-			pairs = append(pairs, [2]rune{list[k], list[k+1]})
-		}
+// combineRanges is combineSets for lists of ranges. Membership can change only where a range begins, or after it ends.
+func combineRanges(x []rune, op string, y []rune) (out []rune) {
+	var edges []rune
+	for k, r := range slices.Concat(x, y) {
+		edges = append(edges, r+rune(k%2))
 	}
-	slices.SortFunc(pairs, func(x, y [2]rune) int { return int(x[0] - y[0]) })
-	var out []rune
-	for _, r := range pairs {
-		if n := len(out); n > 0 && r[0] <= out[n-1]+1 {
-			out[n-1] = max(out[n-1], r[1])
-		} else {
-			out = append(out, r[0], r[1])
+	slices.Sort(edges)
+	for _, r := range edges {
+		a, b := inRanges(x, r), inRanges(y, r)
+		member := op == "" && (a || b) || op == "&&" && a && b || op == "--" && a && !b
+		switch open := len(out)%2 == 1; {
+		case member && !open:
+			out = append(out, r)
+		case !member && open:
+			out = append(out, r-1)
 		}
 	}
 	return out
 }
 
-// complement returns the ranges of all characters that are not in ranges.
-func complement(ranges []rune) []rune {
-	var out []rune
-	next := rune(0)
-	for k := 0; k < len(ranges); k += 2 {
-		if ranges[k] > next {
-			out = append(out, next, ranges[k]-1)
-		}
-		next = ranges[k+1] + 1
-	}
-	if next <= unicode.MaxRune {
-		out = append(out, next, unicode.MaxRune)
-	}
-	return out
+func inRanges(ranges []rune, r rune) bool {
+	at, found := slices.BinarySearch(ranges, r)
+	return found || at%2 == 1
 }

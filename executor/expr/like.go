@@ -146,38 +146,32 @@ type likePart struct {
 // parseLike cuts a pattern at its '%'. The result has one part more than there are '%'.
 func parseLike(pattern []byte, escape int64, c *chars) []likePart {
 	parts := []likePart{{}}
-	anys := []bool{}
-	wild := false
-	flush := func() {
-		last := &parts[len(parts)-1]
-		if last.size = len(anys); wild {
-			last.any = anys
-		}
-		anys, wild = []bool{}, false
-	}
 	for len(pattern) > 0 {
-		k := c.size(pattern)
-		ch := pattern[:k]
-		pattern = pattern[k:]
-		switch {
-		case k == 1 && int64(ch[0]) == escape && len(pattern) > 0:
-			k = c.size(pattern)
-			ch, pattern = pattern[:k], pattern[k:]
-		case ch[0] == '%':
-			flush()
-			parts = append(parts, likePart{})
-			continue
-		case ch[0] == '_':
-			wild = true
-			parts[len(parts)-1].text = append(parts[len(parts)-1].text, '_')
-			anys = append(anys, true)
-			continue
+		escaped := int64(pattern[0]) == escape && c.size(pattern) == 1 && len(pattern) > 1
+		if escaped {
+			pattern = pattern[1:]
 		}
-		parts[len(parts)-1].text = append(parts[len(parts)-1].text, ch...)
-		anys = append(anys, false)
+		ch := pattern[:c.size(pattern)]
+		if !escaped && ch[0] == '%' {
+			parts = append(parts, likePart{})
+		} else {
+			parts[len(parts)-1].add(ch, !escaped && ch[0] == '_')
+		}
+		pattern = pattern[len(ch):]
 	}
-	flush()
 	return parts
+}
+
+// add appends a character, which stands for any one if wild is set.
+func (p *likePart) add(ch []byte, wild bool) {
+	if wild && p.any == nil {
+		p.any = make([]bool, p.size)
+	}
+	if p.any != nil {
+		p.any = append(p.any, wild)
+	}
+	p.text = append(p.text, ch...)
+	p.size++
 }
 
 // compileLike picks the cheapest test for a pattern. Text between two '%' is searched for from the left, as early as
@@ -254,18 +248,23 @@ func compileParts(parts []likePart, c *chars) stringTest {
 // compileWildcards is compileParts for a pattern that has a '_'. Its literal prefix and a search for its longest literal text
 // reject most strings.
 func compileWildcards(parts []likePart, c *chars) stringTest {
-	var literal []byte
 	prefix, _, _ := bytes.Cut(parts[0].text, []byte("_"))
+	literal := longestLiteral(parts)
+	return func(s []byte) bool {
+		return bytes.HasPrefix(s, prefix) && (len(literal) == len(prefix) || indexOf(s, literal) >= 0) && matchParts(s, parts, c)
+	}
+}
+
+// longestLiteral returns the longest text of a pattern that has no '_'.
+func longestLiteral(parts []likePart) (literal []byte) {
 	for _, p := range parts {
 		for text := range bytes.SplitSeq(p.text, []byte("_")) {
-			if len(text) > max(len(literal), len(prefix)) {
+			if len(text) > len(literal) {
 				literal = text
 			}
 		}
 	}
-	return func(s []byte) bool {
-		return bytes.HasPrefix(s, prefix) && (len(literal) == 0 || indexOf(s, literal) >= 0) && matchParts(s, parts, c)
-	}
+	return literal
 }
 
 func matchPlain(s, first []byte, middle [][]byte, last []byte) bool {

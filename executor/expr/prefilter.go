@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"bytes"
 	"math"
 	"slices"
 	"unicode/utf8"
@@ -96,18 +95,10 @@ func (n *likeNode) newSearch() rowFilter {
 	if len(parts[0].text) > 0 {
 		return n.chars.initialFilter(parts[0])
 	}
-	var literal []byte
-	for _, p := range parts[1:] {
-		for text := range bytes.SplitSeq(p.text, []byte("_")) {
-			if len(text) > len(literal) {
-				literal = text
-			}
-		}
-	}
 	if len(parts) == 1 || len(parts) == 2 && n.chars.folder == nil { // a suffix of bytes is compared faster
 		return nil
 	}
-	return n.chars.substringFilter(literal)
+	return n.chars.substringFilter(longestLiteral(parts))
 }
 
 // selectFiltered is selectByTest, which tests only the candidates of a prefilter in plain columns.

@@ -41,13 +41,13 @@ const regexpTimeout = time.Second
 
 // pattern is a regular expression, compiled for the texts that it meets: see icuPattern.
 type pattern struct {
-	text, flags string
-	plain       engine // for texts in ASCII
-	wide        engine // for others
-	uniform     bool   // plain is right for all texts
-	atFront     bool   // there is no match but at the beginning of a text
-	full        engine // the backtracking one, for what depends on more than the text from the search's start on
-	size        int    // the number of instructions of plain
+	flags   string
+	plain   engine // for texts in ASCII
+	wide    engine // for others
+	uniform bool   // plain is right for all texts
+	atFront bool   // there is no match but at the beginning of a text
+	full    engine // the backtracking one, for what depends on more than the text from the search's start on
+	size    int    // the number of instructions of plain
 	// runes and offsets are the buffers for a text of the backtracking engine.
 	runes   []rune
 	offsets []int
@@ -68,7 +68,7 @@ func compilePattern(text, flags string, meter *workMeter) (*pattern, error) {
 	if !meter.reserve(len(text) * instructionBytes) {
 		return nil, meter.err
 	}
-	p := &pattern{text: text, flags: flags}
+	p := &pattern{flags: flags}
 	p.icuPattern = icuPattern{text: text, dotAll: strings.Contains(flags, "s"), meter: meter}
 	plain, err := p.icuPattern.translate()
 	if err != nil {
@@ -355,29 +355,26 @@ func (r *regexpCall) pattern(f *frame, i int) (*pattern, error) {
 
 // parseFlags turns a match type, on top of the collation's case rule, to the engine's flags. The last of c and i wins.
 func (r *regexpCall) parseFlags(match []byte) (string, error) {
-	fold, multi, dot := r.fold && !r.binary, false, false
+	var fold, multi, dot string
+	if r.fold && !r.binary {
+		fold = "i"
+	}
 	for _, c := range match {
 		switch c {
 		case 'c':
-			fold = false
+			fold = ""
 		case 'i':
-			fold = true
+			fold = "i"
 		case 'm':
-			multi = true
+			multi = "m"
 		case 'n':
-			dot = true
+			dot = "s"
 		case 'u': // lines end with \n only: what the engines do anyway
 		default:
 			return "", value.Errorf(value.CodeWrongArguments, "Incorrect arguments to regexp match type")
 		}
 	}
-	flags := ""
-	for c, on := range map[string]bool{"i": fold, "m": multi, "s": dot} {
-		if on {
-			flags += c
-		}
-	}
-	return flags, nil
+	return fold + multi + dot, nil
 }
 
 func (r *regexpCall) like(f *frame, i int) error {
@@ -419,11 +416,8 @@ func (r *regexpCall) nth(f *frame, i, from int, occurrence int64) (at []int, err
 	}
 	s := f.a[0].str(i)
 	for n := max(occurrence, 1); ; n-- {
-		if at, err = p.find(s, from); err != nil || at == nil {
-			return nil, err
-		}
-		if n == 1 {
-			return at, nil
+		if at, err = p.find(s, from); at == nil || n == 1 {
+			return at, err
 		}
 		if from = r.after(s, at); from > len(s) {
 			return nil, nil
