@@ -1,8 +1,9 @@
 package expr
 
 import (
+	"bytes"
 	"encoding/binary"
-	"encoding/hex"
+	"uuid"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -15,8 +16,8 @@ func randomFunctions() functions {
 		tipb.ScalarFuncSig_Rand:          {spec: ":r", row: randRow, volatile: true},
 		tipb.ScalarFuncSig_RandomBytes:   {spec: "i:s", row: randomBytesRow, volatile: true},
 		tipb.ScalarFuncSig_UUID:          {spec: ":s", bind: bindUUID, volatile: true},
-		tipb.ScalarFuncSig_UUIDv4:        {spec: ":s", row: randomUUIDRow, volatile: true},
-		tipb.ScalarFuncSig_UUIDv7:        {spec: ":s", row: timedUUIDRow, volatile: true},
+		tipb.ScalarFuncSig_UUIDv4:        {spec: ":s", row: randomUUIDRow(4), volatile: true},
+		tipb.ScalarFuncSig_UUIDv7:        {spec: ":s", row: randomUUIDRow(7), volatile: true},
 		tipb.ScalarFuncSig_IsUUID:        {spec: "s:i", row: testRow(isUUID)},
 		tipb.ScalarFuncSig_UUIDVersion:   {spec: "s:i", row: uuidVersionRow},
 		tipb.ScalarFuncSig_UUIDTimestamp: {spec: "s:d", row: uuidTimestampRow},
@@ -80,81 +81,53 @@ func bindUUID(*frame) (kernel, error) {
 		binary.BigEndian.PutUint16(b[4:], uint16(ticks>>32))
 		binary.BigEndian.PutUint16(b[6:], uint16(ticks>>48)&0x0fff|0x1000)
 		binary.BigEndian.PutUint64(b[8:], node&0x3fff01ffffffffff|0x8000010000000000) // variant, and a node that is no hardware address
-		f.putUUID(i, b[:])
-		return nil
+		return f.putUUID(i, b)
 	}), nil
 }
 
-// randomUUID is a UUID of random bits but for its version and variant.
-func (f *frame) randomUUID(version byte) (b [16]byte, err error) {
-	for _, half := range [][]byte{b[:8], b[8:]} {
-		x, err := f.random()
-		if err != nil {
-			return b, err
-		}
-		binary.BigEndian.PutUint64(half, x)
-	}
-	b[6], b[8] = b[6]&0x0f|version<<4, b[8]&0x3f|0x80
-	return b, nil
-}
-
-func randomUUIDRow(f *frame, i int) error {
-	b, err := f.randomUUID(4)
-	if err != nil {
-		return err
-	}
-	f.putUUID(i, b[:])
-	return nil
-}
-
-// timedUUIDRow is a UUID that begins with the time in milliseconds.
-func timedUUIDRow(f *frame, i int) error {
-	b, err := f.randomUUID(7)
-	if err != nil {
-		return err
-	}
-	if f.ctx.Now == nil {
-		return &UnsupportedError{What: "UUID_V7 without a clock"}
-	}
-	ms := uint64(f.ctx.Now().UnixMilli())
-	binary.BigEndian.PutUint32(b[:], uint32(ms>>16))
-	binary.BigEndian.PutUint16(b[4:], uint16(ms))
-	f.putUUID(i, b[:])
-	return nil
-}
-
-// isUUID accepts 32 hexadecimal digits, with the usual dashes or without, in braces or not.
-func isUUID(s []byte) bool { return len(uuidBytes(s)) == 16 }
-
-// uuidBytes reads a UUID; nil if it is none.
-func uuidBytes(s []byte) []byte {
-	if len(s) == 38 && s[0] == '{' && s[37] == '}' {
-		s = s[1:37]
-	}
-	digits := make([]byte, 0, 32)
-	for k, c := range s {
-		if dash := k == 8 || k == 13 || k == 18 || k == 23; len(s) == 36 && dash {
-			if c != '-' {
-				return nil
+// randomUUIDRow makes UUIDs of random bits but for their version and variant. Those of version 7 begin with the time in
+// milliseconds.
+func randomUUIDRow(version byte) rowFn {
+	return func(f *frame, i int) error {
+		var b uuid.UUID
+		for _, half := range [][]byte{b[:8], b[8:]} {
+			x, err := f.random()
+			if err != nil {
+				return err
 			}
-			continue
+			binary.BigEndian.PutUint64(half, x)
 		}
-		digits = append(digits, c)
+		b[6], b[8] = b[6]&0x0f|version<<4, b[8]&0x3f|0x80
+		if version == 7 {
+			if f.ctx.Now == nil {
+				return &UnsupportedError{What: "UUID_V7 without a clock"}
+			}
+			ms := uint64(f.ctx.Now().UnixMilli())
+			binary.BigEndian.PutUint32(b[:], uint32(ms>>16))
+			binary.BigEndian.PutUint16(b[4:], uint16(ms))
+		}
+		return f.putUUID(i, b)
 	}
-	out, err := hex.DecodeString(string(digits))
-	if err != nil || len(out) != 16 {
-		return nil
-	}
-	return out
+}
+
+// parseUUID accepts 32 hexadecimal digits, with the usual dashes or without. With dashes, they may stand in braces.
+func parseUUID(s []byte) (b uuid.UUID, ok bool) {
+	ok = !bytes.HasPrefix(s, []byte("urn:")) && b.UnmarshalText(s) == nil
+	return b, ok
+}
+
+func isUUID(s []byte) bool {
+	_, ok := parseUUID(s)
+	return ok
 }
 
 // uuidAt is the UUID in argument 0, or the error that there is none.
-func (f *frame) uuidAt(i int) ([]byte, error) {
+func (f *frame) uuidAt(i int) (uuid.UUID, error) {
 	s := f.a[0].str(i)
-	if b := uuidBytes(s); b != nil {
+	if b, ok := parseUUID(s); ok {
 		return b, nil
 	}
-	return nil, value.Errorf(1411, "Incorrect string value: %.128q for function uuid", s)
+	return uuid.Nil(), value.Errorf(1411, "Incorrect string value: %.128q for function uuid", s)
 }
 
 func uuidVersionRow(f *frame, i int) error {
@@ -171,7 +144,8 @@ func uuidTimestampRow(f *frame, i int) error {
 	if err != nil {
 		return err
 	}
-	low, mid, high := uint64(binary.BigEndian.Uint32(b)), uint64(binary.BigEndian.Uint16(b[4:])), uint64(binary.BigEndian.Uint16(b[6:]))&0x0fff
+	front := binary.BigEndian.Uint64(b[:])
+	low, mid, high := front>>32, front>>16&0xffff, front&0x0fff
 	switch b[6] >> 4 {
 	case 1:
 		return f.putTicks(i, high<<48|mid<<32|low)

@@ -1,7 +1,8 @@
 package expr
 
 import (
-	"encoding/hex"
+	"slices"
+	"uuid"
 
 	"github.com/scree-db/scree/codec/value"
 )
@@ -11,15 +12,14 @@ import (
 func (f *frame) swapped(i int) bool { return len(f.a) > 1 && f.a[1].int(i) != 0 }
 
 func uuidToBinRow(f *frame, i int) error {
-	b := uuidBytes(f.a[0].str(i))
-	if b == nil {
+	b, ok := parseUUID(f.a[0].str(i))
+	if !ok {
 		return value.Errorf(1411, "Incorrect string value: '%s' for function uuid_to_bin", f.a[0].str(i))
 	}
 	if f.swapped(i) {
-		f.out.data = append(append(append(f.out.data, b[6:8]...), b[4:6]...), b[:4]...)
-		b = b[8:]
+		return f.put(i, slices.Concat(b[6:8], b[4:6], b[:4], b[8:]))
 	}
-	return f.put(i, b)
+	return f.put(i, b[:])
 }
 
 func binToUUIDRow(f *frame, i int) error {
@@ -28,21 +28,15 @@ func binToUUIDRow(f *frame, i int) error {
 		return value.Errorf(1411, "Incorrect string value: '%s' for function bin_to_uuid", b)
 	}
 	if f.swapped(i) {
-		b = append(append(append(append([]byte(nil), b[4:8]...), b[2:4]...), b[:2]...), b[8:]...)
+		b = slices.Concat(b[4:8], b[2:4], b[:2], b[8:])
 	}
-	f.putUUID(i, b)
-	return nil
+	return f.putUUID(i, uuid.UUID(b))
 }
 
 // putUUID stores 16 bytes as text with dashes.
-func (f *frame) putUUID(i int, b []byte) {
-	for k, part := range [][]byte{b[:4], b[4:6], b[6:8], b[8:10], b[10:]} {
-		if k > 0 {
-			f.out.data = append(f.out.data, '-')
-		}
-		f.out.data = hex.AppendEncode(f.out.data, part)
-	}
-	f.out.end(i)
+func (f *frame) putUUID(i int, b uuid.UUID) error {
+	out, err := b.AppendText(f.out.data)
+	return f.putFound(i, out, true, err)
 }
 
 // bindUUIDShort binds UUID_SHORT: a counter whose start is built from random bits and the time in seconds. MySQL uses the server ID
