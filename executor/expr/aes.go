@@ -7,6 +7,7 @@ import (
 	"crypto/hkdf"
 	"crypto/pbkdf2"
 	"crypto/sha512"
+	"crypto/subtle"
 	"strconv"
 	"strings"
 
@@ -134,11 +135,9 @@ func (m aesMode) crypt(block cipher.Block, iv, text []byte, encrypt bool) (_ []b
 	case "cfb1":
 		return cfbBits(block, iv, text, encrypt), true
 	case "cfb8":
-		return cfbBytes(block, iv, text, 1, encrypt), true
-	case "cfb128":
-		return cfbBytes(block, iv, text, aes.BlockSize, encrypt), true
-	case "ofb":
-		return outputFeedback(block, iv, text), true
+		return m.feedback(block, iv, text, 1, encrypt), true
+	case "cfb128", "ofb":
+		return m.feedback(block, iv, text, aes.BlockSize, encrypt), true
 	}
 	if encrypt {
 		pad := aes.BlockSize - len(text)%aes.BlockSize
@@ -177,21 +176,22 @@ func unpad(s []byte) (_ []byte, ok bool) {
 	return s[:len(s)-pad], true
 }
 
-// cfbBytes implements cipher feedback (CFB) mode with segments of step bytes: one byte or one block.
-func cfbBytes(block cipher.Block, iv, text []byte, step int, encrypt bool) []byte {
+// feedback implements the cipher feedback (CFB) and output feedback (OFB) modes with segments of step bytes: one byte or one block.
+// CFB shifts the ciphertext into the register, and OFB the key stream.
+func (m aesMode) feedback(block cipher.Block, iv, text []byte, step int, encrypt bool) []byte {
 	register, pad := bytes.Clone(iv), make([]byte, aes.BlockSize)
 	out := make([]byte, len(text))
 	for at := 0; at < len(text); at += step {
 		block.Encrypt(pad, register)
-		n := min(step, len(text)-at)
-		for k := range n {
-			out[at+k] = text[at+k] ^ pad[k]
+		subtle.XORBytes(out[at:], text[at:], pad[:step])
+		fed := text[at:]
+		if m.chain == "ofb" {
+			fed = pad
+		} else if encrypt {
+			fed = out[at:]
 		}
-		cipherText := text
-		if encrypt {
-			cipherText = out
-		}
-		register = append(register[n:], cipherText[at:at+n]...)
+		kept := copy(register, register[step:])
+		copy(register[kept:], fed)
 	}
 	return out
 }
@@ -209,26 +209,9 @@ func cfbBits(block cipher.Block, iv, text []byte, encrypt bool) []byte {
 		if !encrypt {
 			bit = in
 		}
-		for k := range register {
-			next := bit
-			if k+1 < len(register) {
-				next = register[k+1] >> 7
-			}
-			register[k] = register[k]<<1 | next
+		for k := len(register) - 1; k >= 0; k-- {
+			register[k], bit = register[k]<<1|bit, register[k]>>7
 		}
-	}
-	return out
-}
-
-// outputFeedback implements OFB mode, in which encryption and decryption are the same operation.
-func outputFeedback(block cipher.Block, iv, text []byte) []byte {
-	register := bytes.Clone(iv)
-	out := make([]byte, len(text))
-	for at := range text {
-		if at%aes.BlockSize == 0 {
-			block.Encrypt(register, register)
-		}
-		out[at] = text[at] ^ register[at%aes.BlockSize]
 	}
 	return out
 }
