@@ -122,7 +122,7 @@ func selectFiltered(x *Context, col *columnNode, test stringTest, invert bool, p
 		}
 		matches := slices.DeleteFunc(p.candidates(v, in.rowset), func(i int32) bool { return !test(v.str(int(i))) })
 		if invert {
-			return dropNulls(v.valid, rowsExcept(in.rowset, matches, dst)), nil
+			return dropNulls(v.valid, appendOthers(dst[:0], in.rowset, matches)), nil
 		}
 		return dropNulls(v.valid, append(dst[:0], matches...)), nil
 	}
@@ -146,17 +146,4 @@ func withPrefilter(run kernel, arg int, missed func() int64, prepare func() rowF
 		}
 		return run(f, rows)
 	}
-}
-
-// rowsExcept selects the rows that are not in a subsequence of them.
-func rowsExcept(rows rowset, except, dst []int32) []int32 {
-	dst = dst[:0]
-	for j := range rows.len() {
-		if i := int32(rows.at(j)); len(except) > 0 && except[0] == i {
-			except = except[1:]
-		} else {
-			dst = append(dst, i)
-		}
-	}
-	return dst
 }

@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"regexp/syntax"
 	"slices"
-	"sync"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/textbatch"
-	"github.com/scree-db/scree/internal/chartable"
 )
 
 // literalPrefilter is the literal prefilter of a regular expression: every match contains at least one of the literals. A substring
@@ -159,8 +157,4 @@ func appendLeastCase(dst []byte, r rune) []byte {
 	return utf8.AppendRune(dst, least)
 }
 
-var leastCases = sync.OnceValue(func() *chartable.Table {
-	return chartable.New(func(dst []byte, r rune) ([]byte, bool) { return appendLeastCase(dst, r), true })
-})
-
-func appendCaseFolded(dst, s []byte) []byte { return leastCases().Translate(dst, s, appendLeastCase) }
+var appendCaseFolded = translation(appendLeastCase)

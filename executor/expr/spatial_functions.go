@@ -192,10 +192,8 @@ func spatialAccessors() spatialFamily {
 		"st_isclosed": ofLines(SpatialTruth, func(c spatialCall, v spatial.Value) error { return c.putTruth(v.IsClosed()) }),
 		"st_length":   ofLines(SpatialReal, func(c spatialCall, v spatial.Value) error { return c.putReal(v.Length()) }),
 		"st_area":     ofGeometry("g", SpatialReal, func(c spatialCall, v spatial.Value) error { return c.putReal(v.Area()) }),
-		"st_swapxy":   ofGeometry("g", SpatialGeometry, func(c spatialCall, v spatial.Value) error { return c.putBytes(v.SwapXY()) }),
-		"st_envelope": ofGeometry("g", SpatialGeometry, func(c spatialCall, v spatial.Value) error {
-			return c.putBytes(v.Envelope())
-		}),
+		"st_swapxy":   derivesShape(spatial.Value.SwapXY),
+		"st_envelope": derivesShape(spatial.Value.Envelope),
 		"st_dimension": ofGeometry("g", SpatialInteger, func(c spatialCall, v spatial.Value) error {
 			switch n, ok, err := v.Dimension(); {
 			case err != nil:

@@ -235,14 +235,18 @@ var lowerText, upperText = caseMapping(unicode.ToLower), caseMapping(unicode.ToU
 // collations, which would not equate them, such as the Georgian letters and their capitals.
 func caseMapping(convert func(rune) rune) func(dst, s []byte) []byte {
 	known := rangetable.Assigned("9.0.0")
-	appendOne := func(dst []byte, r rune) []byte {
+	return translation(func(dst []byte, r rune) []byte {
 		if !isEastAsian(r) {
 			if other := convert(r); other != r && unicode.Is(known, r) && unicode.Is(known, other) {
 				r = other
 			}
 		}
 		return utf8.AppendRune(dst, r)
-	}
+	})
+}
+
+// translation returns a function that appends what appendOne makes of each character of s. It builds a table on first use.
+func translation(appendOne func(dst []byte, r rune) []byte) func(dst, s []byte) []byte {
 	table := sync.OnceValue(func() *chartable.Table {
 		return chartable.New(func(dst []byte, r rune) ([]byte, bool) { return appendOne(dst, r), true })
 	})

@@ -18,12 +18,7 @@ func vectorTypeFunctions() functions {
 	return functions{
 		SigToVector: {spec: "s:s", row: toVectorRow},
 		SigVectorText: {spec: "fi:s", row: func(f *frame, i int) error {
-			f.out.data = value.AppendVectorText(f.out.data, f.a[0].str(i), value.VectorFormat(f.a[1].int(i)))
-			if len(f.out.data) > maxBatchBytes {
-				return tooLarge()
-			}
-			f.out.end(i)
-			return nil
+			return f.putAppended(i, value.AppendVectorText(f.out.data, f.a[0].str(i), value.VectorFormat(f.a[1].int(i))))
 		}},
 	}
 }
