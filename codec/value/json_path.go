@@ -70,6 +70,24 @@ func (p *JSONPath) mayRepeat() bool {
 // HasWildcard reports whether the path can match several values.
 func (p *JSONPath) HasWildcard() bool { return p.wildcard }
 
+// JSONSelector is one leg of a path without wildcards: a member, or a cell counted from the first or the last.
+type JSONSelector struct {
+	Key              []byte
+	Cell             int
+	IsCell, FromLast bool
+}
+
+// In returns the position of the cell in an array of n.
+func (s JSONSelector) In(n int) int { return jsonIndex{s.Cell, s.FromLast}.in(n) }
+
+// Selectors returns the legs of a path without wildcards.
+func (p *JSONPath) Selectors() (list []JSONSelector) {
+	for _, leg := range p.legs {
+		list = append(list, JSONSelector{Key: leg.key, Cell: leg.from.n, IsCell: leg.kind == legCell, FromLast: leg.from.last})
+	}
+	return list
+}
+
 // ParseJSONPath reads a path. Errors are CodeInvalidJSONPath with the position.
 func ParseJSONPath(s []byte) (*JSONPath, error) {
 	ps := pathParser{jsonParser{s: s}}

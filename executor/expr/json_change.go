@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -47,93 +46,24 @@ func (s *callSite) rowCall(row rowFn, args []node) (node, error) {
 	return call.node()
 }
 
-// jsonStep is one leg of a path without wildcards: a member, or a cell counted from the first or the last.
-type jsonStep struct {
-	key      []byte
-	cell     int
-	isCell   bool
-	fromLast bool
-}
-
 // parseSteps parses a path without wildcards.
-func parseSteps(text []byte) ([]jsonStep, error) {
-	if _, err := parseDefinitePath(text); err != nil {
+func parseSteps(text []byte) ([]value.JSONSelector, error) {
+	path, err := parseDefinitePath(text)
+	if err != nil {
 		return nil, err
 	}
-	return splitPath(text), nil
-}
-
-// splitPath takes a path apart that is known to be well formed and without wildcards.
-func splitPath(s []byte) (steps []jsonStep) {
-	s = bytes.TrimLeft(s, " $")
-	for s = trimSpaces(s); len(s) > 0; s = trimSpaces(s) {
-		switch {
-		case s[0] == '[':
-			end := bytes.IndexByte(s, ']')
-			steps = append(steps, cellStep(trimSpaces(s[1:end])))
-			s = s[end+1:]
-		default:
-			s = trimSpaces(s[1:])
-			end := keyEnd(s)
-			key := s[:end]
-			if key[0] == '"' {
-				if plain, err := value.UnquoteJSONText(key); err == nil {
-					key = plain
-				}
-			}
-			steps = append(steps, jsonStep{key: key})
-			s = s[end:]
-		}
-	}
-	return steps
-}
-
-func keyEnd(s []byte) int {
-	if s[0] == '"' {
-		for k := 1; k < len(s); k++ {
-			switch s[k] {
-			case '\\':
-				k++
-			case '"':
-				return k + 1
-			}
-		}
-		return len(s)
-	}
-	if end := bytes.IndexAny(s, " .["); end >= 0 {
-		return end
-	}
-	return len(s)
-}
-
-func cellStep(s []byte) jsonStep {
-	step := jsonStep{isCell: true}
-	if rest, ok := bytes.CutPrefix(s, []byte("last")); ok {
-		step.fromLast = true
-		s = bytes.TrimLeft(rest, " -")
-	}
-	// The path is well formed: what is not a number is empty, for zero.
-	step.cell, _ = strconv.Atoi(string(trimSpaces(s)))
-	return step
-}
-
-// in is the cell's position in an array of n.
-func (s jsonStep) in(n int) int {
-	if s.fromLast {
-		return n - 1 - s.cell
-	}
-	return s.cell
+	return path.Selectors(), nil
 }
 
 // find is the position of a step's element, or -1.
-func (t *jsonTree) find(s jsonStep) int {
+func (t *jsonTree) find(s value.JSONSelector) int {
 	switch {
-	case s.isCell && t.isArray():
-		if at := s.in(t.len()); at >= 0 && at < t.len() {
+	case s.IsCell && t.isArray():
+		if at := s.In(t.len()); at >= 0 && at < t.len() {
 			return at
 		}
-	case !s.isCell && t.isObject():
-		if at, found := t.search(s.key); found {
+	case !s.IsCell && t.isObject():
+		if at, found := t.search(s.Key); found {
 			return at
 		}
 	}
@@ -142,12 +72,12 @@ func (t *jsonTree) find(s jsonStep) int {
 
 // locate returns the subtree at a path, or nil. It is element k of parent, unless it is the root. If wraps is set, a value that is
 // no array counts as an array of itself.
-func (t *jsonTree) locate(path []jsonStep, wraps bool) (found, parent *jsonTree, k int) {
+func (t *jsonTree) locate(path []value.JSONSelector, wraps bool) (found, parent *jsonTree, k int) {
 	for _, step := range path {
 		switch at := t.find(step); {
 		case at >= 0:
 			t, parent, k = t.child(at), t, at
-		case !wraps || !step.isCell || t.isArray() || step.in(1) != 0:
+		case !wraps || !step.IsCell || t.isArray() || step.In(1) != 0:
 			return nil, nil, 0
 		}
 	}
@@ -155,15 +85,15 @@ func (t *jsonTree) locate(path []jsonStep, wraps bool) (found, parent *jsonTree,
 }
 
 // insertCell puts v before a cell, or at the nearest end of the array. What is no array becomes one.
-func (t *jsonTree) insertCell(cell jsonStep, v *jsonTree) {
+func (t *jsonTree) insertCell(cell value.JSONSelector, v *jsonTree) {
 	if !t.isArray() {
 		*t = jsonTree{kind: value.JSONArray, order: []int32{^0}, own: []jsonChild{{tree: new(*t)}}}
 	}
-	t.insert(min(max(cell.in(t.len()), 0), t.len()), nil, v)
+	t.insert(min(max(cell.In(t.len()), 0), t.len()), nil, v)
 }
 
 // change puts v at a path: in place of what is there (replace), or new (insert).
-func (t *jsonTree) change(path []jsonStep, v *jsonTree, insert, replace bool) {
+func (t *jsonTree) change(path []value.JSONSelector, v *jsonTree, insert, replace bool) {
 	old, _, _ := t.locate(path, true)
 	if old != nil && replace {
 		*old = *v
@@ -174,11 +104,11 @@ func (t *jsonTree) change(path []jsonStep, v *jsonTree, insert, replace bool) {
 	parent, _, _ := t.locate(path[:len(path)-1], true)
 	switch last := path[len(path)-1]; {
 	case parent == nil:
-	case last.isCell:
+	case last.IsCell:
 		parent.insertCell(last, v)
 	case parent.isObject():
-		at, _ := parent.search(last.key)
-		parent.insert(at, last.key, v)
+		at, _ := parent.search(last.Key)
+		parent.insert(at, last.Key, v)
 	}
 }
 
@@ -189,7 +119,7 @@ func (f *frame) treeAt(k, i int) (*jsonTree, error) {
 }
 
 // eachPath applies fn to the document in argument 0 for each pair of path and value after it.
-func eachPath(f *frame, i int, fn func(t *jsonTree, path []jsonStep, v *jsonTree)) error {
+func eachPath(f *frame, i int, fn func(t *jsonTree, path []value.JSONSelector, v *jsonTree)) error {
 	if f.a[0].null(i) {
 		return f.setNull(i)
 	}
@@ -220,15 +150,15 @@ func eachPath(f *frame, i int, fn func(t *jsonTree, path []jsonStep, v *jsonTree
 
 func changeRow(insert, replace bool) rowFn {
 	return func(f *frame, i int) error {
-		return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) { t.change(path, v, insert, replace) })
+		return eachPath(f, i, func(t *jsonTree, path []value.JSONSelector, v *jsonTree) { t.change(path, v, insert, replace) })
 	}
 }
 
 // appendRow appends to the arrays at the paths; what is no array becomes one.
 func appendRow(f *frame, i int) error {
-	return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) {
+	return eachPath(f, i, func(t *jsonTree, path []value.JSONSelector, v *jsonTree) {
 		if array, _, _ := t.locate(path, true); array != nil {
-			array.insertCell(jsonStep{cell: math.MaxInt}, v)
+			array.insertCell(value.JSONSelector{Cell: math.MaxInt}, v)
 		}
 	})
 }

@@ -68,11 +68,11 @@ func arrayInsertRow(f *frame, i int) error {
 		if f.a[k].null(i) {
 			continue
 		}
-		if path, err := parsedArg(f, k, i, parseSteps); err == nil && (len(path) == 0 || !path[len(path)-1].isCell) {
+		if path, err := parsedArg(f, k, i, parseSteps); err == nil && (len(path) == 0 || !path[len(path)-1].IsCell) {
 			return value.Errorf(3165, "A path expression is not a path to a cell in an array.")
 		}
 	}
-	return eachPath(f, i, func(t *jsonTree, path []jsonStep, v *jsonTree) {
+	return eachPath(f, i, func(t *jsonTree, path []value.JSONSelector, v *jsonTree) {
 		if array, _, _ := t.locate(path[:len(path)-1], false); array != nil && array.isArray() {
 			array.insertCell(path[len(path)-1], v)
 		}

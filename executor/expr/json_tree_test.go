@@ -82,7 +82,7 @@ func TestJSONMembersStaySorted(t *testing.T) {
 	patched := build(func(w *value.JSONWriter) byte { return writePatched(w, docs, true) })
 	require.True(t, patched.Equals(parseNode(t, `{"a": 0, "aa": {"x": 2}, "b": 1, "e": 4, "f": 3}`)))
 	merged := newJSONTree(build(func(w *value.JSONWriter) byte { return writeMerged(w, docs) }))
-	merged.change([]jsonStep{{key: []byte("c")}}, newJSONTree(parseNode(t, "5")), true, true)
+	merged.change([]value.JSONSelector{{Key: []byte("c")}}, newJSONTree(parseNode(t, "5")), true, true)
 	want := parseNode(t, `{"a": 0, "aa": {"w": null, "x": [1, 2]}, "b": 1, "c": 5, "d": [2, null], "e": 4, "f": 3}`)
 	require.Equal(t, want.AppendDocument(nil), build(merged.write).AppendDocument(nil))
 }
