@@ -316,7 +316,7 @@ func keyOf(c value.Collator) func(buf, s []byte) []byte {
 	case isBytewise(c):
 		return func(_, s []byte) []byte { return s }
 	case !c.CaseInsensitive() && c.PadSpace():
-		return func(_, s []byte) []byte { return trimPadding(s) }
+		return func(_, s []byte) []byte { return value.TrimSpaces(s) }
 	default:
 		c = value.Compact(c)
 		return func(buf, s []byte) []byte { return c.AppendKey(buf[:0], s) }

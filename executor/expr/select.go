@@ -259,7 +259,7 @@ func selectStrings(f *frame, col *columnNode, y []byte, op compareOp) selectFn {
 		return nil
 	}
 	test := testString(c, y, op)
-	if op == opNE && (len(y) == 0 || !c.CaseInsensitive() && c.PadSpace() && len(trimPadding(y)) == 0) {
+	if op == opNE && (len(y) == 0 || !c.CaseInsensitive() && c.PadSpace() && len(value.TrimSpaces(y)) == 0) {
 		return selectFilled(col, test, isBytewise(c) || !c.CaseInsensitive() && c.PadSpace())
 	}
 	if op == opEQ {
@@ -308,7 +308,7 @@ func testString(c value.Collator, y []byte, op compareOp) stringTest {
 		return func(x []byte) bool { return op.holds(int64(bytes.Compare(x, y))) != 0 }
 	case !c.CaseInsensitive() && c.PadSpace() && (op == opEQ || op == opNE):
 		y = bytes.TrimRight(y, " ")
-		return func(x []byte) bool { return (string(trimPadding(x)) == string(y)) == (op == opEQ) }
+		return func(x []byte) bool { return (string(value.TrimSpaces(x)) == string(y)) == (op == opEQ) }
 	default:
 		text := textbatch.For(c)
 		prefix := value.KeyPrefix(value.Compact(c), y, 0, math.MaxUint64, new([]byte))
@@ -324,8 +324,6 @@ func testString(c value.Collator, y []byte, op compareOp) stringTest {
 		}
 	}
 }
-
-func trimPadding(s []byte) []byte { return value.TrimSpaces(s) }
 
 // selectByTest selects the rows of a string column that pass a test.
 //

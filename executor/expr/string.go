@@ -33,7 +33,7 @@ func stringFunctions() functions {
 		tipb.ScalarFuncSig_Upper:          {spec: "s:s", row: caseRow(upperText, false)},
 		tipb.ScalarFuncSig_UpperUTF8:      {spec: "s:s", row: caseRow(upperText, true)},
 		tipb.ScalarFuncSig_LTrim:          {spec: "s:s", row: func(f *frame, i int) error { return f.put(i, bytes.TrimLeft(f.a[0].str(i), " ")) }},
-		tipb.ScalarFuncSig_RTrim:          {spec: "s:s", row: func(f *frame, i int) error { return f.put(i, trimPadding(f.a[0].str(i))) }},
+		tipb.ScalarFuncSig_RTrim:          {spec: "s:s", row: func(f *frame, i int) error { return f.put(i, value.TrimSpaces(f.a[0].str(i))) }},
 		tipb.ScalarFuncSig_Trim1Arg:       {spec: "s:s", row: func(f *frame, i int) error { return f.put(i, bytes.Trim(f.a[0].str(i), " ")) }},
 		tipb.ScalarFuncSig_Trim2Args:      {spec: "ss:s", row: trimRow},
 		tipb.ScalarFuncSig_Trim3Args:      {spec: "ssi:s", row: trimRow},

@@ -245,6 +245,9 @@ func timestampDiffRow(f *frame, i int) error {
 	if err != nil {
 		return err
 	}
+	if unit > value.UnitYear {
+		return value.Errorf(value.CodeWrongArguments, "Incorrect arguments to TIMESTAMPDIFF")
+	}
 	from, to := f.a[1].time(i), f.a[2].time(i)
 	for k, t := range []value.Time{from, to} {
 		if t.HasZeroInDate() {
