@@ -40,22 +40,8 @@ type keySource struct {
 	bytes     byteKeys
 	out       []uint32
 	fresh     []int32
-	firsts    []int32     // the first source row of each group
-	tableIDs  []uint32    // ID plus 1 by the number in table
-	lead      *leadColumn // nil: all rows go to table
+	firsts    []int32 // the first source row of each group
 }
-
-// leadColumn is a nearly unique column of a keySource, such as the business key of a dimension table. A row that is alone with its
-// value gets a new ID without reading the other columns.
-type leadColumn struct {
-	values  arrow.Array
-	strings *stringInterner
-	alone   []int32 // by string: its only source row, or notAlone
-	shared  []int32
-}
-
-// notAlone is no source row; -1 is the row of NULLs.
-const notAlone = -2
 
 // lateMaxSourceRatio is the largest ratio of source rows to the rows of the first batch. Each source row needs memory for an ID.
 const lateMaxSourceRatio = 1 << 10
@@ -165,68 +151,16 @@ func (s *keySource) idColumn() arrow.Array {
 
 // assignIDs computes the IDs of the source rows in s.missing.
 func (s *keySource) assignIDs() {
-	if s.count == 0 && len(s.columns) > 1 {
-		s.chooseLead()
-	}
-	rows := s.missing
-	for _, r := range rows {
-		s.ids[r+1] = 0
-	}
-	if s.lead != nil {
-		rows = s.assignByLead()
-	}
 	values := make([]arrow.Array, len(s.columns))
 	for c, a := range s.columns { // a column at a time, so that the cache misses overlap
-		values[c] = column.Gather(a, rows)
+		values[c] = column.Gather(a, s.missing)
 	}
-	s.bytes.encode(s.keys, values, len(rows))
-	keys := batchKeys{rows: len(rows), bytes: &s.bytes}
-	s.out, s.fresh = s.table.insert(&keys, len(s.tableIDs), s.out[:0], s.fresh[:0])
-	for _, i := range s.fresh {
-		id := &s.ids[rows[i]+1]
-		if *id == 0 {
-			*id = s.newID()
-		}
-		s.tableIDs = append(s.tableIDs, *id)
+	s.bytes.encode(s.keys, values, len(s.missing))
+	s.out, s.fresh = s.table.insert(&batchKeys{rows: len(s.missing), bytes: &s.bytes}, s.count, s.out[:0], s.fresh[:0])
+	s.count += len(s.fresh)
+	for i, r := range s.missing {
+		s.ids[r+1] = s.out[i] + 1
 	}
-	for i, r := range rows {
-		s.ids[r+1] = s.tableIDs[s.out[i]]
-	}
-}
-
-// newID returns an unused ID plus 1.
-func (s *keySource) newID() uint32 {
-	s.count++
-	return uint32(s.count)
-}
-
-// chooseLead makes the first column the lead in which nearly all rows of s.missing differ.
-func (s *keySource) chooseLead() {
-	for c, a := range s.columns {
-		sample := newStringInterner(s.keys[c])
-		if sample.intern(column.Gather(a, s.missing)); 100*sample.count >= 99*len(s.missing) {
-			s.lead = &leadColumn{values: a, strings: newStringInterner(s.keys[c])}
-			return
-		}
-	}
-}
-
-// assignByLead gives IDs to the rows in s.missing whose lead value is new. It returns the other rows. Before the second row with a
-// value it lists the first, which keeps its ID.
-func (s *keySource) assignByLead() []int32 {
-	l := s.lead
-	l.shared = l.shared[:0]
-	for i, n := range l.strings.intern(column.Gather(l.values, s.missing)) {
-		switch r := s.missing[i]; {
-		case int(n) == len(l.alone):
-			l.alone, s.ids[r+1] = append(l.alone, r), s.newID()
-		case l.alone[n] == notAlone:
-			l.shared = append(l.shared, r)
-		default:
-			l.shared, l.alone[n] = append(l.shared, l.alone[n], r), notAlone
-		}
-	}
-	return l.shared
 }
 
 // values returns the first seen key values of groups [from, to).
@@ -248,10 +182,7 @@ func (p *lateKeys) size() int64 {
 	n := p.inner.Bytes()
 	for i := range p.sources {
 		s := &p.sources[i]
-		n += s.table.size() + int64(4*(cap(s.ids)+cap(s.firsts)+cap(s.tableIDs)))
-		if s.lead != nil {
-			n += s.lead.strings.size() + int64(4*cap(s.lead.alone))
-		}
+		n += s.table.size() + int64(4*(cap(s.ids)+cap(s.firsts)))
 	}
 	return n
 }
