@@ -1,7 +1,6 @@
 package coprocessor
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -17,15 +16,16 @@ import (
 // blockBatch presents columnar blocks as batches, one at a time. It loads columns on demand (late materialization), encoded or
 // decoded, into buffers that the next block reuses.
 type blockBatch struct {
-	x       *expr.Context
-	usage   optimization.Usage
-	fields  []*tipb.FieldType
-	block   *columnar.Block // the block of the current batch
-	cols    []arrow.Array
-	buffers []columnar.Buffer
-	times   []*localTimes
-	counts  columnCounts
-	top     topBlocks
+	x         *expr.Context
+	usage     optimization.Usage
+	fields    []*tipb.FieldType
+	block     *columnar.Block // the block of the current batch
+	cols      []arrow.Array
+	buffers   []columnar.Buffer
+	times     []*localTimes
+	counts    columnCounts
+	blockRows int64 // in all blocks of the scan
+	top       topBlocks
 	// minMaxOnly means that zone maps may replace the rows, see needsOnlyMinMax. isMinMax means that they do in the current batch.
 	minMaxOnly, isMinMax bool
 	// descending means that the rows of a block are returned in reverse. order lists them.
@@ -43,6 +43,16 @@ func newBlockBatch(fields []*tipb.FieldType, x *expr.Context) blockBatch {
 	}
 	return b
 }
+
+// forWorker returns a blockBatch for other blocks of the same scan.
+func (b *blockBatch) forWorker(x *expr.Context) blockBatch {
+	own := newBlockBatch(b.fields, x)
+	own.blockRows, own.top, own.minMaxOnly, own.descending = b.blockRows, b.top, b.minMaxOnly, b.descending
+	return own
+}
+
+// Scanned implements executor.ScanProgress.
+func (b *blockBatch) Scanned() float64 { return float64(b.counts.rows) / float64(max(b.blockRows, 1)) }
 
 // open makes a block the current batch. Its columns are loaded later.
 func (b *blockBatch) open(block *columnar.Block) executor.Batch {
@@ -102,18 +112,4 @@ func (b *blockBatch) set(col int, a arrow.Array, err error) error {
 	b.cols[col] = a
 	b.counts.bytes += uint64(column.SizeOf(a))
 	return nil
-}
-
-// nextLoaded returns the next batch of s with all columns loaded.
-func nextLoaded(ctx context.Context, s executor.Scan) (executor.Batch, error) {
-	b, err := s.NextRows(ctx)
-	if err != nil {
-		return executor.Batch{}, err
-	}
-	for i := range b.Cols {
-		if err := s.Load(i, nil); err != nil {
-			return executor.Batch{}, err
-		}
-	}
-	return b, nil
 }

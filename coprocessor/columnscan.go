@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -44,6 +45,8 @@ type columnScan struct {
 	desc                   bool             // blocks and rows come from the last to the first
 	origin, blockEnd       []byte           // where the first range and the block begin and end in reading order; see scanned
 	claimBlocks            func()           // if not nil, may take blocks out of pieces; see vectorScan
+	accepted               bool             // see AcceptMorsels
+	openedAt               time.Time        // of the last block, if a core was idle then
 }
 
 var _ executor.Scan = (*columnScan)(nil)
@@ -232,7 +235,7 @@ func (s *columnScan) plan() error {
 	if s.claimBlocks != nil {
 		s.claimBlocks()
 	}
-	s.shareBlocks()
+	s.arrangePieces()
 	return nil
 }
 
@@ -291,20 +294,17 @@ func (s *columnScan) NextRows(ctx context.Context) (executor.Batch, error) {
 			return executor.Batch{}, err
 		}
 	}
-	for {
-		if len(s.pieces) == 0 {
-			if err := s.refill(); err != nil {
+	for len(s.pieces) > 0 {
+		p := s.pieces[0]
+		if p.block != nil && s.skips(p.block) {
+			s.pieces, s.blockEnd = s.pieces[1:], p.end
+			continue
+		}
+		if p.block != nil {
+			if err := s.handOver(ctx); err != nil {
 				return executor.Batch{}, err
 			}
-			if len(s.pieces) == 0 {
-				return executor.Batch{}, io.EOF
-			}
-		}
-		p := s.pieces[0]
-		if p.block != nil {
-			if s.pieces, s.blockEnd = s.pieces[1:], p.end; s.skips(p.block) {
-				continue
-			}
+			s.pieces, s.blockEnd = s.pieces[1:], p.end
 			return s.open(p.block), nil
 		}
 		s.block, s.reader.until = nil, p.until
@@ -315,6 +315,7 @@ func (s *columnScan) NextRows(ctx context.Context) (executor.Batch, error) {
 		s.Resume()
 		s.pieces = s.pieces[1:]
 	}
+	return executor.Batch{}, io.EOF
 }
 
 // scanned is the interval that the batches so far have all rows of, see rangeReader.scanned.
@@ -349,7 +350,9 @@ func (s *columnScan) LoadEncoded(col int, sel []int32) error {
 }
 
 // Next implements executor.Operator.
-func (s *columnScan) Next(ctx context.Context) (executor.Batch, error) { return nextLoaded(ctx, s) }
+func (s *columnScan) Next(ctx context.Context) (executor.Batch, error) {
+	return executor.NextLoaded(ctx, s)
+}
 
 // Close implements executor.Operator.
 func (s *columnScan) Close() error {

@@ -43,7 +43,6 @@ type dagRun struct {
 	sink     *batchSink // nil: rows go into the response
 	op       executor.Operator
 	slot     *scheduler.Slot
-	crew     *parallelScan // nil: all is done in one goroutine
 	offsets  []uint32
 	begin    time.Time
 	// rows that were output, of them the page counts.
@@ -75,7 +74,6 @@ func (e *Endpoint) runDAG(ctx context.Context, req *coprocessor.Request, given [
 
 // close gives everything back, also after a failed start.
 func (r *dagRun) close() error {
-	r.crew.stop()
 	r.slot.Release()
 	var err error
 	if p, reused := r.op.(*executor.Pipeline); reused && slices.ContainsFunc(r.columns, func(s *columnScan) bool { return s.served }) {
@@ -114,11 +112,10 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 			}
 		}
 	}
-	r.initParallelScan(ctx)
-	out := r.newOutput()
-	if r.crew != nil {
-		r.crew.out = out
+	if r.scans == 1 && len(r.columns) > 0 && isUnordered(r.columns[0].scan) && r.merges() && !r.tracks() {
+		executor.AcceptMorsels(r.op)
 	}
+	out := r.newOutput()
 	finished, err := r.pull(ctx, out)
 	evaluation, isEvaluation := errors.AsType[*value.Error](err)
 	if err != nil && !isEvaluation {
@@ -208,7 +205,7 @@ func (r *dagRun) newEnv(ctx context.Context) {
 		Warnings: &all.warnings, Now: r.statementTime, Random: r.e.opts.Random, Err: ctx.Err, Wasm: &all.wasm, Memory: &all.memory,
 	}
 	all.env = executor.Env{
-		Partial: true, Repeats: r.merges(), Memory: &all.memory, Spill: r.e.opts.Spill, Expr: &all.expr, ScanWorker: r,
+		Partial: true, Repeats: r.merges(), Memory: &all.memory, Spill: r.e.opts.Spill, Expr: &all.expr, Progress: r,
 		Sequential: true, Withhold: func(delta int32) { r.withheld.Add(delta) },
 	}
 	r.env = &all.env
@@ -282,7 +279,13 @@ func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err erro
 		}
 		b, err := r.op.Next(ctx)
 		if errors.Is(err, io.EOF) {
-			return len(r.readers) == 0 || !r.main().stopped, errors.Join(out.flush(ctx), r.crew.finish())
+			return len(r.readers) == 0 || !r.main().stopped, out.flush(ctx)
+		}
+		if m := executor.AsMorsels(err); m != nil { // no Limit is above it, and there are no pages
+			if err := m.Run(ctx, r.env, r.offsets, func(b executor.Batch) error { return out.pass(ctx, b, true) }); err != nil {
+				return false, err
+			}
+			continue
 		}
 		if err != nil {
 			return false, err

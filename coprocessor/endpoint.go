@@ -152,14 +152,14 @@ func (e *Endpoint) handleOne(ctx context.Context, req *coprocessor.Request) *cop
 	return resp
 }
 
-// Stream answers a DAG request by handing each batch to sink, which may use it until it returns, and be called by several
-// goroutines at a time. given are the rows of the plan's receivers, one for each; nil if the request has them itself. The response
+// Stream answers a DAG request by handing each batch to sink. The batches are dense, and belong to
+// sink. given are the rows of the plan's receivers, one for each; nil if the request has them itself. The response
 // is like Handle's, but its data has no rows. An error is sink's, or the context's.
 func (e *Endpoint) Stream(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink func(executor.Batch) error) (*coprocessor.Response, error) {
-	return e.stream(ctx, req, given, &batchSink{shared: true, take: func(b executor.Batch, _ *coprocessor.KeyRange) error { return sink(b) }})
+	return e.stream(ctx, req, given, &batchSink{owns: true, take: func(b executor.Batch, _ *coprocessor.KeyRange) error { return sink(b) }})
 }
 
-// StreamScanned is Stream for who may have to go on elsewhere: sink, which is called by one goroutine at a time, also learns which
+// StreamScanned is Stream for who may have to go on elsewhere: sink, which may use a batch until it returns, also learns which
 // keys the batches so far are the whole answer to. It is nil where that cannot be said, as the plan keeps rows back.
 func (e *Endpoint) StreamScanned(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink func(b executor.Batch, scanned *coprocessor.KeyRange) error) (*coprocessor.Response, error) {
 	return e.stream(ctx, req, given, &batchSink{take: sink, tracks: true})
@@ -171,7 +171,7 @@ type batchSink struct {
 	begin  func(fields []*tipb.FieldType) // nil: nobody asks for the types of what comes
 	take   func(b executor.Batch, scanned *coprocessor.KeyRange) error
 	tracks bool
-	shared bool // take may be called by several goroutines at a time
+	owns   bool // the batches are dense and stay valid; otherwise take may use one until it returns
 }
 
 func (e *Endpoint) stream(ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink *batchSink) (*coprocessor.Response, error) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/tipb/go-tipb"
@@ -35,7 +34,7 @@ func (e *Endpoint) StreamPartitioned(
 	broadcasts []*executor.Broadcast, emit func(partition int, b executor.Batch) error,
 ) (resp *coprocessor.Response, sent bool, err error) {
 	run := func(req *coprocessor.Request, sink func(executor.Batch) error) (*coprocessor.Response, error) {
-		return e.Stream(ctx, req, broadcasts, sink)
+		return e.stream(ctx, req, broadcasts, &batchSink{take: func(b executor.Batch, _ *coprocessor.KeyRange) error { return sink(b) }})
 	}
 	return e.Partition(ctx, req, sender, below, run, emit)
 }
@@ -47,7 +46,7 @@ type PlanRunner func(req *coprocessor.Request, sink func(executor.Batch) error) 
 //
 //	scan or receivers -> ... -> ExchangeSender[keys] -> emit(partition, batch)
 //
-// It has run execute below, and partitions the rows by the keys of sender. emit is called by one goroutine at a time and takes
+// It has run execute below, and partitions the rows by the keys of sender. emit takes
 // ownership of its batch. sent reports whether emit was called; if so, the request must not be retried.
 func (e *Endpoint) Partition(
 	ctx context.Context, req *coprocessor.Request, sender *tipb.ExchangeSender, below *tipb.DAGRequest,
@@ -74,13 +73,10 @@ func (e *Endpoint) Partition(
 	if own.Data, err = replacePlan(req, below); err != nil {
 		return nil, false, err
 	}
-	var mu sync.Mutex
 	resp, err = run(&own, func(b executor.Batch) error {
 		if len(b.Cols) != len(sender.AllFieldTypes) {
 			return fmt.Errorf("exchange expects %d columns, got %d", len(sender.AllFieldTypes), len(b.Cols))
 		}
-		mu.Lock()
-		defer mu.Unlock()
 		return rows.Add(b)
 	})
 	if err == nil && resp.RegionError == nil && resp.Locked == nil && resp.OtherError == "" {

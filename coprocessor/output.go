@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/chunk"
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/scheduler"
 )
@@ -20,6 +21,7 @@ type output struct {
 	offsets  []uint32                     // of those to output
 	sink     *batchSink                   // nil: into the response
 	scanned  func() *coprocessor.KeyRange // what the rows so far are the answer to; nil: not known before the end
+	root     executor.Operator            // whose batches are added
 	slot     *scheduler.Slot
 	small    *coalescer // nil: each batch goes out by itself
 	// buffered is the result of scanned after the last batch that went into small. The scan may be further at the flush.
@@ -32,7 +34,7 @@ type output struct {
 // newOutput chooses the encoding: TypeDefault where TypeChunk is not asked for or not possible.
 func (r *dagRun) newOutput() *output {
 	o := r.newChannel(r.op.Fields(), r.offsets)
-	o.sink, o.slot = r.sink, r.slot
+	o.sink, o.slot, o.root = r.sink, r.slot, r.op
 	if r.tracks() {
 		o.scanned = r.scanned
 	}
@@ -63,7 +65,11 @@ func (o *output) add(ctx context.Context, b executor.Batch) error {
 	if o.sink == nil {
 		return o.encode(b)
 	}
-	b = o.project(b)
+	return o.pass(ctx, o.project(b), executor.IsLasting(o.root))
+}
+
+// pass is add for the output columns of a batch for the sink. lasting means that they stay valid.
+func (o *output) pass(ctx context.Context, b executor.Batch, lasting bool) error {
 	var scanned *coprocessor.KeyRange
 	if o.scanned != nil {
 		scanned = o.scanned()
@@ -77,19 +83,22 @@ func (o *output) add(ctx context.Context, b executor.Batch) error {
 	if err := o.flush(ctx); err != nil {
 		return err
 	}
-	return o.hand(ctx, b, scanned)
+	return o.hand(ctx, b, lasting, scanned)
 }
 
 // flush hands over the small batches that wait for others.
 func (o *output) flush(ctx context.Context) error {
 	if b := o.small.flush(); b.Rows > 0 {
-		return o.hand(ctx, b, o.buffered)
+		return o.hand(ctx, b, false, o.buffered)
 	}
 	return nil
 }
 
 // hand gives a batch to the sink, which may take its time: so it is called without the slot.
-func (o *output) hand(ctx context.Context, b executor.Batch, scanned *coprocessor.KeyRange) error {
+func (o *output) hand(ctx context.Context, b executor.Batch, lasting bool, scanned *coprocessor.KeyRange) error {
+	if o.sink.owns && (!lasting || b.Sel != nil) {
+		b = column.Compact(b)
+	}
 	o.slot.Release()
 	if err := o.sink.take(b, scanned); err != nil {
 		return sinkError{err}

@@ -198,7 +198,9 @@ func (s *positionScan) Fields() []*tipb.FieldType { return s.fields }
 func (s *positionScan) Close() error              { return nil }
 
 // Next implements executor.Operator.
-func (s *positionScan) Next(ctx context.Context) (executor.Batch, error) { return nextLoaded(ctx, s) }
+func (s *positionScan) Next(ctx context.Context) (executor.Batch, error) {
+	return executor.NextLoaded(ctx, s)
+}
 
 // NextRows implements executor.Scan.
 func (s *positionScan) NextRows(ctx context.Context) (executor.Batch, error) {

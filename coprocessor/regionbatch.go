@@ -19,7 +19,7 @@ import (
 )
 
 // A stream with tasks aggregates several regions of the store at once (part of optimization.ParallelAggregation). The blocks of all
-// regions enter the queue of one parallelScan, so a group is emitted once for the store or for each worker, not for each region.
+// regions make one parallel pipeline, so a group is emitted once for the store or for each worker, not for each region.
 //
 // Invariant: the output covers all regions, or there is none. Each task is checked and planned before the first row is read, and
 // its pinned blocks outlast any later change of its region. The response is one of these:
@@ -73,11 +73,31 @@ const taskPlanners = 16
 // isBatch reports whether the run includes the request's tasks. Handle runs each by itself.
 func (r *dagRun) isBatch() bool { return r.sink != nil && len(r.req.Tasks) > 0 }
 
+// isDivisible reports whether the aggregation at the root may see the rows of several regions. It must be above a single table
+// scan, selections, projections and joins with a broadcast build side whose rows they do not emit on their own.
+func (r *dagRun) isDivisible() bool {
+	if !r.env.Expr.Enabled(optimization.ParallelScan) || !r.merges() || r.scans != 1 || len(r.columns) == 0 ||
+		len(r.dag.IntermediateOutputChannels) > 0 {
+		return false
+	}
+	for e := r.root.Aggregation.Child; ; e = executor.Children(e)[0] {
+		switch j := e.GetJoin(); e.GetTp() {
+		case tipb.ExecType_TypeSelection, tipb.ExecType_TypeProjection:
+		case tipb.ExecType_TypeJoin:
+			if j.InnerIdx != 1 || j.JoinType == tipb.JoinType_TypeRightOuterJoin || j.JoinType == executor.FullOuterJoin {
+				return false
+			}
+		default:
+			return e.GetTp() == tipb.ExecType_TypeTableScan
+		}
+	}
+}
+
 // planTasks gives the scan the plans of all tasks, or returns a declinedError.
 func (r *dagRun) planTasks(ctx context.Context) error {
 	tasks := r.req.Tasks
 	plans, errs := make([][]*columnar.Plan, len(tasks)), slices.Repeat([]error{errNotColumnar}, len(tasks))
-	if r.root.Tp == tipb.ExecType_TypeAggregation && r.canParallelize() && !r.hasWrites() && r.columns[0].claimBlocks == nil {
+	if r.root.Tp == tipb.ExecType_TypeAggregation && r.isDivisible() && !r.hasWrites() && r.columns[0].claimBlocks == nil {
 		var planners errgroup.Group
 		planners.SetLimit(taskPlanners)
 		for i, t := range tasks {

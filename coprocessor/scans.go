@@ -242,6 +242,9 @@ func (f fairScan) NextRows(ctx context.Context) (executor.Batch, error) {
 	return f.Scan.NextRows(ctx)
 }
 
+// AcceptMorsels is called by executor.AcceptMorsels.
+func (f fairScan) AcceptMorsels() { executor.AcceptMorsels(f.Scan) }
+
 // Narrow implements executor.Narrower.
 func (f fairScan) Narrow(col int, keys *executor.KeySet) { executor.Narrow(f.Scan, col, keys) }
 

@@ -21,21 +21,11 @@ type topBlocks struct {
 	top *executor.TopRows // nil if no TopN has registered
 }
 
-var (
-	_ executor.TopScan = (*columnScan)(nil)
-	_ executor.TopScan = (*morselScan)(nil)
-)
+var _ executor.TopScan = (*columnScan)(nil)
 
 // Top implements executor.TopScan.
 func (s *columnScan) Top(col int, top *executor.TopRows) {
 	if s.x.Enabled(optimization.TopNBlockSkipping) && s.canSkipBlocks(col) {
-		s.top = topBlocks{col, top}
-	}
-}
-
-// Top implements executor.TopScan.
-func (s *morselScan) Top(col int, top *executor.TopRows) {
-	if s.x.Enabled(optimization.TopNBlockSkipping) && s.parallel.run.columns[0].canSkipBlocks(col) {
 		s.top = topBlocks{col, top}
 	}
 }
@@ -55,9 +45,9 @@ func (t topBlocks) minPrefix(b *columnar.Block) uint64 {
 }
 
 // sort orders blocks by minPrefix, so that the threshold drops early.
-func (t topBlocks) sort(blocks []*columnar.Block) {
+func (t topBlocks) sort(blocks []piece) {
 	if t.top != nil {
-		slices.SortStableFunc(blocks, func(a, b *columnar.Block) int { return cmp.Compare(t.minPrefix(a), t.minPrefix(b)) })
+		slices.SortStableFunc(blocks, func(a, b piece) int { return cmp.Compare(t.minPrefix(a.block), t.minPrefix(b.block)) })
 	}
 }
 

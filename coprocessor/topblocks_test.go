@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // A TopN reads only the blocks that may contain its rows, and the changed rows between blocks. It returns the result of a row scan.
@@ -19,8 +20,10 @@ func TestTopNSkipsBlocks(t *testing.T) {
 	c := newColumnTable(t, rows, 5000)
 	c.warm(scan(false))
 	c.insert(7*column.BatchSize, 7*column.BatchSize+1)
+	var disabled optimization.Set
 	first := func(desc, keepOrder bool, conditions ...*tipb.Expr) (skipped uint64) {
 		dag := scan(false)
+		dag.Flags |= disabled.Flags
 		dag.Executors[0].TblScan.KeepOrder = &keepOrder
 		if len(conditions) > 0 {
 			selection := &tipb.Selection{Conditions: conditions}
@@ -42,7 +45,10 @@ func TestTopNSkipsBlocks(t *testing.T) {
 	require.Greater(t, first(false, true), uint64(most))
 	require.Greater(t, first(false, false), uint64(most))
 	require.Greater(t, first(true, false), uint64(most))
+	first(true, true) // a worker that is ahead may lower the threshold of the others
+	disabled = disabled.With(optimization.ParallelScan)
 	require.Zero(t, first(true, true), "in key order, the top rows of a descending sort come last")
+	disabled = optimization.Set{}
 	plain := function(tipb.ScalarFuncSig_LTInt, intType, columnRef(1), intConst(10*rows))
 	require.Greater(t, first(true, false, plain), uint64(most))
 	mayFail := function(tipb.ScalarFuncSig_LTInt, intType,

@@ -205,7 +205,9 @@ func (s *vectorScan) LoadEncoded(col int, sel []int32) error {
 }
 
 // Next implements executor.Operator.
-func (s *vectorScan) Next(ctx context.Context) (executor.Batch, error) { return nextLoaded(ctx, s) }
+func (s *vectorScan) Next(ctx context.Context) (executor.Batch, error) {
+	return executor.NextLoaded(ctx, s)
+}
 
 // Close implements executor.Operator.
 func (s *vectorScan) Close() error {

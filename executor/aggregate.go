@@ -35,7 +35,7 @@ type aggregation struct {
 	// inRuns: the functions take rows group by group, see agg.Runs.
 	inRuns bool
 	ready  bool
-	cuts   *boundaryGroups // nil: nobody asks which groups are whole
+	having *havingFilter // may be nil
 
 	// desc is nil for an aggregation whose rows are pushed into it. mayBeParallel holds until it is decided that parallel stays nil.
 	desc                          *tipb.Aggregation
@@ -44,18 +44,11 @@ type aggregation struct {
 	trial                         *groupSample // the rows that wait for that decision; may be nil
 	parallel                      *parallelAggregation
 
-	order     *keyOrder  // nil: groups may come again at any time
-	gain      *aggBypass // nil: all rows are grouped
-	flushed   bool       // the table was put out before the input's end
 	frozen    *frozenGroups
 	overflows []*overflow
-	parts     *partitions  // of the groups being read; nil: all fit so far
-	pending   []part       // to be merged
-	sharer    *groupSharer // nil: no rows went to SharedGroups
-	sharing   sharingSample
-	// tableRows counts the input rows since the last spill, and passRows those that are still to bypass the table.
-	tableRows, passRows int
-	usage               optimization.Usage
+	parts     *partitions // of the groups being read; nil: all fit so far
+	pending   []part      // to be merged
+	usage     optimization.Usage
 	account
 }
 
@@ -83,8 +76,7 @@ func newPushedAggregation(plan *groupPlan) (*aggregation, error) {
 // reset prepares a new or closed aggregation for its input.
 func (a *aggregation) reset(env *Env) error {
 	plan := a.plan
-	*a = aggregation{in: a.in, eval: a.eval, plan: plan, state: a.state, desc: a.desc,
-		order: newKeyOrder(plan), gain: newAggBypass(plan), account: newAccount(env)}
+	*a = aggregation{in: a.in, eval: a.eval, plan: plan, state: a.state, desc: a.desc, account: newAccount(env)}
 	a.eval.source = batchSource{}
 	a.allowParallel(env)
 	return a.startTable()
@@ -115,7 +107,7 @@ func (a *aggregation) startTable() (err error) {
 func (a *aggregation) AcceptMorsels() { a.acceptsMorsels = true }
 
 // Lasting implements Lasting.
-func (a *aggregation) Lasting() bool { return a.parallel != nil }
+func (a *aggregation) Lasting() bool { return a.parallel != nil && !a.parallel.own.aliased }
 
 func (a *aggregation) memoryMax() int64 {
 	if a.parallel != nil {
@@ -128,7 +120,6 @@ func (a *aggregation) Fields() []*tipb.FieldType { return a.plan.fields }
 
 func (a *aggregation) Close() error {
 	a.account.close()
-	a.sharer.close()
 	err := errors.Join(a.parallel.close(), a.in.Close(), a.parts.abort(), removeAll(a.pending))
 	for _, o := range a.overflows {
 		err = errors.Join(err, o.close())
@@ -136,7 +127,7 @@ func (a *aggregation) Close() error {
 	return err
 }
 
-func (a *aggregation) Next(ctx context.Context) (Batch, error) {
+func (a *aggregation) Next(ctx context.Context) (b Batch, err error) {
 	if !a.ready {
 		if err := a.consume(ctx); err != nil {
 			return Batch{}, err
@@ -146,63 +137,48 @@ func (a *aggregation) Next(ctx context.Context) (Batch, error) {
 	if a.parallel != nil {
 		return a.parallel.next(ctx)
 	}
-	for a.next >= a.table.count {
-		if t := a.sharer.nextTable(); t != nil {
-			a.table, a.next = t, 0
-			continue
-		}
-		if a.flushed {
-			if err := a.resumeAfterFlush(ctx); err != nil {
-				return Batch{}, err
-			}
-			continue
-		}
-		if len(a.pending) == 0 {
-			return Batch{}, io.EOF
-		}
-		if err := a.mergePart(ctx); err != nil {
-			return Batch{}, err
+	for b.Len() == 0 && err == nil {
+		switch from := a.next; {
+		case from < a.table.count:
+			a.next = min(from+batchRows(a.plan.env.Expr), a.table.count)
+			b, err = a.having.output(a.table, from, a.next)
+		case len(a.pending) == 0:
+			err = io.EOF
+		default:
+			err = a.mergePart(ctx)
 		}
 	}
-	from := a.next
-	a.next = min(from+batchRows(a.plan.env.Expr), a.table.count)
-	return a.table.output(from, a.next, false)
+	return b, err
 }
 
+// consume reads the input until it ends, or until a parallelAggregation takes over.
 func (a *aggregation) consume(ctx context.Context) error {
-	if a.mayBeParallel && a.inputRows == 0 && a.plan.isDivisible() && a.eval.isParallel() {
+	if a.inputRows == 0 && a.mayBeParallel && a.plan.isDivisible() && a.eval.allowsWorkers(a.plan.env) {
 		AcceptMorsels(a.in)
 	}
 	for a.parallel == nil {
 		b, err := a.eval.next(ctx)
-		if err == io.EOF {
-			a.sharer.leave()
+		switch {
+		case err == io.EOF:
 			return errors.Join(a.endSample(ctx), a.finish(ctx, 0))
-		}
-		if a.mayBeParallel && AsMorsels(err) != nil {
+		case AsMorsels(err) != nil:
 			a.eval.source.err = err
-			if err := a.startParallel(ctx); err != nil {
-				return err
-			}
-			break
-		}
-		if err != nil {
+			return a.startParallel(ctx)
+		case err != nil:
 			return err
 		}
 		a.inputRows += b.Len()
-		if err := a.addBatch(ctx, b); err != nil || a.flushed {
+		if err := a.addBatch(ctx, b); err != nil {
 			return err
 		}
-		if a.mayBeParallel && a.trial == nil && a.inputRows >= sampleThreshold(a.plan.env.Expr) {
-			if err := a.startParallel(ctx); err != nil {
-				return err
-			}
+		if a.mayBeParallel && a.isLarge() {
+			return a.startParallel(ctx)
 		}
 	}
-	return a.parallel.consume(ctx)
+	return nil
 }
 
-// addBatch aggregates a batch of the input. It sets flushed if the table is to be returned now.
+// addBatch aggregates a batch of the input.
 func (a *aggregation) addBatch(ctx context.Context, b Batch) error {
 	if ok, err := a.addRuns(ctx, b); ok || err != nil {
 		return err
@@ -211,46 +187,15 @@ func (a *aggregation) addBatch(ctx context.Context, b Batch) error {
 	switch {
 	case err != nil:
 		return err
-	case a.sharer.isMember():
-		return a.addShared(cols, b.Len())
 	case a.trial != nil:
 		return a.addSample(ctx, cols, b.Len())
 	}
-	if err := a.addGrouped(ctx, cols, b.Len()); err != nil || a.parallel != nil {
-		return err
-	}
-	flushes := a.shouldFlush(cols)
-	if a.flushed = a.shouldBypass(b.Len(), flushes) || flushes; a.flushed {
-		a.usage.Record(optimization.PartialAggregationBypass)
-		return nil
-	}
-	return a.adaptPartial(cols, b.Len())
-}
-
-// adaptPartial chooses how a partial aggregation groups the rows that follow cols.
-func (a *aggregation) adaptPartial(cols []arrow.Array, rows int) error {
-	if !a.maySplitGroups() {
-		a.sharing = sharingSample{ended: true}
-		return nil
-	}
-	if err := a.considerSharing(Batch{Cols: cols, Rows: rows}); err != nil {
-		return err
-	}
-	return a.table.considerBytes(cols[a.plan.keysAt:][:a.plan.groupBy])
+	return a.add(ctx, cols, b.Len(), 0)
 }
 
 // isSerial reports whether all input rows go straight to the table.
 func (a *aggregation) isSerial() bool {
-	return a.trial == nil && a.frozen == nil && a.passRows <= 0 && !a.sharer.isMember()
-}
-
-// addGrouped adds dense input rows to the table, unless they are to bypass it after a spill.
-func (a *aggregation) addGrouped(ctx context.Context, cols []arrow.Array, rows int) error {
-	if a.passRows > 0 {
-		return a.passToFiles(cols, rows)
-	}
-	a.tableRows += rows
-	return a.add(ctx, cols, rows, 0)
+	return a.trial == nil && a.frozen == nil
 }
 
 // add takes dense rows of what the table aggregates, which was split depth times.
@@ -264,9 +209,7 @@ func (a *aggregation) add(ctx context.Context, cols []arrow.Array, rows, depth i
 	if err := a.table.add(cols, rows); err != nil {
 		return err
 	}
-	if a.cuts != nil {
-		a.cuts.mark(a.table.groups[:rows], cols[a.plan.keysAt], a.table.count)
-	}
+	a.having.mark(a.table, cols, rows)
 	if tight, err := a.resize(a.bytes()); !tight {
 		return err
 	}
@@ -274,7 +217,7 @@ func (a *aggregation) add(ctx context.Context, cols []arrow.Array, rows, depth i
 }
 
 func (a *aggregation) bytes() int64 {
-	n := a.table.bytes() + a.parts.bytes() + a.frozen.bytes() + a.sharing.bytes
+	n := a.table.bytes() + a.parts.bytes() + a.frozen.bytes()
 	for _, o := range a.overflows {
 		n += o.parts.bytes()
 	}
@@ -283,14 +226,12 @@ func (a *aggregation) bytes() int64 {
 
 // relieve takes memory from the table, whose rows were split depth times, or keeps it from growing, as far as there is a way.
 func (a *aggregation) relieve(ctx context.Context, depth int) error {
-	a.cuts.invalidate()
-	switch {
-	case a.mayBeParallel:
+	if a.mayBeParallel {
 		return a.startParallel(ctx)
+	}
+	a.having.invalidate()
+	switch {
 	case a.state != nil && depth < maxSplits:
-		if !a.ready {
-			a.noteSpill(a.table.count)
-		}
 		return a.split(ctx, depth)
 	case a.state == nil && a.plan.groupBy > 0 && a.frozen == nil && depth < maxSplits:
 		if err := a.freeze(depth); err != nil {

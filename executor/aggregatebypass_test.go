@@ -20,12 +20,12 @@ func TestBypassMatchesSinglePhaseAggregation(t *testing.T) {
 		t.Skip("large input")
 	}
 	fields, sum := types(bigint, varchar, bigint), decimalType(41, 0)
-	const rows, late = 2*bypassSampleRows + bypassRows, 100
+	const rows, late = 2*aggSampleRows + bypassRows, 100
 	for name, key := range map[string]func(i int) int{
 		"unique":         func(i int) int { return i * 7919 % rows },
 		"unique, sorted": func(i int) int { return i },
 		"unique, then few groups": func(i int) int {
-			if i < bypassSampleRows {
+			if i < aggSampleRows {
 				return i * 7919 % rows
 			}
 			return i % late
@@ -61,7 +61,7 @@ func TestBypassMatchesSinglePhaseAggregation(t *testing.T) {
 		}
 		require.NoError(t, part.Close())
 		if name == "unique, then few groups" {
-			require.Less(t, groups, bypassSampleRows+bypassRows+column.BatchSize+late+1, "aggregation must resume after the bypass")
+			require.Less(t, groups, aggSampleRows+bypassRows+column.BatchSize+late+1, "aggregation must resume after the bypass")
 		}
 		final := func(tp tipb.ExprType, ft *tipb.FieldType, at int) *tipb.Expr {
 			return mode(fn(tp, ft, col(at, ft)), tipb.AggFunctionMode_FinalMode)

@@ -26,20 +26,8 @@ const (
 	bytewiseGroupsMax = 64 << 10
 )
 
-// maySplitGroups reports whether the rows of a group may be divided arbitrarily among partial groups. It excludes the tables that
-// are flushed early, which are too short-lived to gain from that.
-func (a *aggregation) maySplitGroups() bool {
-	return a.cuts == nil && a.order == nil && a.parts == nil && a.isSerial() &&
-		a.plan.allowsDuplicateGroups() && a.plan.hasSimpleStates()
-}
-
 func isCollated(ft *tipb.FieldType) bool {
 	return column.KindOf(ft) == column.Bytes && ft.Tp != column.TypeJSON && !value.IsBytewise(ft.Collate)
-}
-
-func isPlainString(a arrow.Array) bool {
-	_, ok := a.(*array.Binary)
-	return ok
 }
 
 // bytewiseKeys returns the types of the keys without their collations.
@@ -55,11 +43,12 @@ func (p *groupPlan) bytewiseKeys() []*tipb.FieldType {
 
 // considerBytes changes the table to bytes if it has many groups, and keys has collated strings that are not encoded.
 func (t *groupTable) considerBytes(keys []arrow.Array) error {
-	if t.bytewise || t.count < expr.Threshold(t.plan.env.Expr, bytewiseGroupsMin, 4) || t.count > bytewiseGroupsMax {
+	if t.bytewise || t.count < expr.Threshold(t.plan.env.Expr, bytewiseGroupsMin, 4) || t.count > bytewiseGroupsMax ||
+		!t.plan.hasSimpleStates() {
 		return nil
 	}
 	for i, ft := range t.plan.keys() {
-		if isPlainString(keys[i]) && isCollated(ft) {
+		if _, plain := keys[i].(*array.Binary); plain && isCollated(ft) {
 			return t.compareBytes()
 		}
 	}
@@ -79,10 +68,10 @@ func (t *groupTable) compareBytes() error {
 	return nil
 }
 
-func (p *groupPlan) newBytewiseTable() (*groupTable, error) {
-	t, err := p.newStates()
-	if err != nil {
-		return nil, err
-	}
-	return t, t.compareBytes()
+// bytewise returns the plan whose tables all compare bytes.
+func (p *groupPlan) bytewise() *groupPlan {
+	q := *p
+	q.types = slices.Clone(p.types)
+	copy(q.keys(), p.bytewiseKeys())
+	return &q
 }

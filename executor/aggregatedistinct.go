@@ -16,7 +16,7 @@ import (
 // values than fit in memory.
 type overflow struct {
 	set     *agg.Distinct
-	among   int64       // how many there are, which share the memory for files
+	among   int         // how many there are, which share the memory for files
 	parts   *partitions // of the values being read; nil: all fit so far
 	pending []part      // to be counted
 }
@@ -57,7 +57,7 @@ func (a *aggregation) drainSets(ctx context.Context) error {
 	if a.overflows == nil {
 		sets := a.table.divisible()
 		for _, set := range sets {
-			a.overflows = append(a.overflows, &overflow{set: set, among: int64(len(sets))})
+			a.overflows = append(a.overflows, &overflow{set: set, among: len(sets)})
 		}
 	}
 	for _, o := range a.overflows {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"math"
 	"math/bits"
 	"slices"
@@ -220,22 +219,15 @@ func (r *radixAggregation) morsels(ctx context.Context) (*Morsels, error) {
 		largest = max(largest, p.spilled)
 	}
 	free := r.memory.Share(1, math.MaxInt64) - r.memory.Used()
-	m := &Morsels{fields: r.plan.fields, width: int(min(max(free/2/largest, 1), radixBuckets))}
-	waiting := r.parts
-	m.next = func(context.Context) (morsel, error) {
-		if len(waiting) == 0 {
-			return morsel{}, io.EOF
-		}
-		p := waiting[0]
-		waiting = waiting[1:]
+	for _, p := range r.parts { // each partition releases its own table
 		if size := min(p.bytes(), r.held); size > 0 {
 			p.groups.held, r.held = size, r.held-size
 		}
-		return morsel{open: func(w *Worker) (Operator, error) {
-			return &partitionOutput{of: r, part: p, worker: w}, r.open(p)
-		}}, nil
 	}
-	m.ended = append(m.ended, r.dropChunks)
+	m := numberedMorsels(r.plan.fields, len(r.parts), func(w *Worker, i int) (Operator, error) {
+		return &partitionOutput{of: r, part: r.parts[i], worker: w}, r.open(r.parts[i])
+	})
+	m.width, m.ended = int(min(max(free/2/largest, 1), radixBuckets)), r.dropChunks
 	return m, nil
 }
 

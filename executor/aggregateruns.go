@@ -51,14 +51,7 @@ func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 			e.encoded[at], e.args[at] = e.encoded[at] && agg.TakesEncoded(fn.f), true
 		}
 	}
-	if scan, ok := p.env.lazyScan(in); ok {
-		e.scan = scan
-		for _, x := range exprs.list {
-			x.LoadFrom(scan)
-		}
-	} else {
-		AllowEncoded(in)
-	}
+	e.scan = readLazily(in, exprs.list, p.env)
 	return e
 }
 
@@ -66,16 +59,16 @@ func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 func (e *evaluator) next(ctx context.Context) (Batch, error) {
 	overload.Yield()
 	clear(e.computed)
-	if e.scan != nil {
+	if e.scan != nil && e.source.err == nil {
 		return e.scan.NextRows(ctx)
 	}
 	return e.source.next(ctx, e.in)
 }
 
-// isParallel reports whether workers may read the input ahead, and evaluate the expressions.
-func (e *evaluator) isParallel() bool {
+// allowsWorkers reports whether workers may evaluate the expressions.
+func (e *evaluator) allowsWorkers(env *Env) bool {
 	_, pushed := e.in.(*pushInput)
-	return e.scan == nil && !pushed && !anySerialExpr(e.sources)
+	return env.hasWorkers(optimization.ParallelAggregation) && !pushed && !anySerialExpr(e.sources)
 }
 
 // eval evaluates expression i on b, unless group has done so.
@@ -96,7 +89,7 @@ func (e *evaluator) evalEncoded(i int, b Batch) (arrow.Array, error) {
 
 // isStable reports whether the columns that dense returns for b outlive the next batch.
 func (e *evaluator) isStable(b Batch) bool {
-	return b.Sel == nil && hasStableBatches(e.in) &&
+	return b.Sel == nil && IsLasting(e.in) &&
 		!slices.ContainsFunc(e.cols, func(a arrow.Array) bool { return !slices.Contains(b.Cols, a) })
 }
 
@@ -205,14 +198,13 @@ func (t *groupTable) supportsRuns() bool {
 // nothing.
 func (a *aggregation) addRuns(ctx context.Context, b Batch) (ok bool, err error) {
 	t := a.table
-	if !a.inRuns || a.cuts != nil || !a.isSerial() || t.count > agg.FewGroups || b.Rows > column.BatchSize {
+	if !a.inRuns || a.having != nil || !a.isSerial() || t.count > agg.FewGroups || b.Rows > column.BatchSize {
 		return false, nil
 	}
 	if ok, err = a.eval.group(t, b); !ok || err != nil {
 		return false, err
 	}
 	a.usage.Record(optimization.RunAggregation)
-	a.sharing = sharingSample{ended: true} // it would lack these rows
 	if err := a.eval.arguments(b); err != nil {
 		return false, err
 	}

@@ -3,7 +3,6 @@ package executor
 import (
 	"cmp"
 	"context"
-	"io"
 	"slices"
 	"sync"
 
@@ -27,13 +26,12 @@ import (
 type singletonBypass struct {
 	memory *Memory
 	keys   []int // those that are hashed, counted from the first key
+	sample keySample
 
 	mu             sync.Mutex
 	batches        []*hashedBatch
 	rows, reviewAt int
-	size, peak     int64               // of the batches; size is charged
-	sampled        map[uint64]struct{} // the hashes that are multiples of repeatSampleStep
-	sampledRows    int
+	size, peak     int64 // of the batches; size is charged
 }
 
 // hashedBatch is a dense batch with the hashes of its keys. In the end, Sel lists its single-row groups.
@@ -46,8 +44,6 @@ type hashedBatch struct {
 func (b *hashedBatch) bytes() int64 { return column.Size(b.Batch) + int64(8*b.Rows) }
 
 const (
-	// repeatSampleStep is the inverse of the fraction of keys whose repetitions are counted.
-	repeatSampleStep = 256
 	// repeatRatioMax is the inverse of the fraction of rows that may repeat an earlier key, and subsetRatioMax that for a subset of
 	// the keys.
 	repeatRatioMax, subsetRatioMax = 5, 32
@@ -57,7 +53,7 @@ const (
 
 // chooseKeys selects the keys with or without the strings, and discards the sample.
 func (s *singletonBypass) chooseKeys(p *groupPlan, withStrings bool) {
-	s.keys, s.sampled, s.sampledRows = nil, map[uint64]struct{}{}, 0
+	s.keys, s.sample = nil, keySample{}
 	for i, ft := range p.keys() {
 		if withStrings || column.KindOf(ft) != column.Bytes {
 			s.keys = append(s.keys, i)
@@ -87,7 +83,7 @@ func (h *keyHasher) hash(p *groupPlan, keys []int, b Batch) (_ []uint64, err err
 
 // add buffers a lasting batch, and reports whether review is due.
 func (s *singletonBypass) add(b *hashedBatch) bool {
-	s.sample(b.hashes)
+	s.sample.add(b.hashes)
 	s.memory.Overdraw(b.bytes())
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,27 +92,9 @@ func (s *singletonBypass) add(b *hashedBatch) bool {
 	return s.rows >= s.reviewAt || s.memory.Tight(s.size)
 }
 
-func (s *singletonBypass) sample(hashes []uint64) {
-	chosen := make([]uint64, 0, 2*column.BatchSize/repeatSampleStep)
-	for _, h := range hashes {
-		if h>>32%repeatSampleStep == 0 {
-			chosen = append(chosen, h)
-		}
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, h := range chosen {
-		s.sampled[h] = struct{}{}
-	}
-	s.sampledRows += len(chosen)
-}
-
-// repeats estimates the number of rows that repeat an earlier key.
-func (s *singletonBypass) repeats() int { return (s.sampledRows - len(s.sampled)) * repeatSampleStep }
-
 // isSelective reports whether a subset of the keys is nearly unique. A frequent value that the sample misses leaves it too small.
 func (s *singletonBypass) isSelective() bool {
-	return s.repeats() <= s.rows/subsetRatioMax && 4*repeatSampleStep*len(s.sampled) >= 3*s.rows
+	return s.sample.repeats() <= s.rows/subsetRatioMax && 4*s.sample.groups() >= 3*s.rows
 }
 
 // review reports whether the bypass still pays off. It hashes all keys if a subset has too many repetitions.
@@ -131,28 +109,26 @@ func (s *singletonBypass) review(ctx context.Context, p *groupPlan) (pays bool, 
 		err = p.env.Parallel.ForEach(ctx, len(s.batches), func(worker, i int) (err error) {
 			b := s.batches[i]
 			b.hashes, err = hashers[worker].hash(p, s.keys, b.Batch)
-			s.sample(b.hashes)
+			s.sample.add(b.hashes)
 			return err
 		})
 	}
-	return s.repeats() <= s.rows/repeatRatioMax, err
+	return s.sample.repeats() <= s.rows/repeatRatioMax, err
 }
 
 // morsels returns a morsel for each batch. With release, the bypass gives them up.
 func (s *singletonBypass) morsels(p *groupPlan, release bool, open func(*Worker, *hashedBatch) (Operator, error)) *Morsels {
-	next := 0
-	return &Morsels{fields: p.fields, next: func(context.Context) (m morsel, err error) {
-		if next == len(s.batches) {
-			return m, io.EOF
+	return &Morsels{fields: p.fields, at: func(i int) (m morsel, ok bool) {
+		if i == len(s.batches) {
+			return m, false
 		}
-		b := s.batches[next]
+		b := s.batches[i]
 		if release {
-			s.batches[next], m.bytes, s.size = nil, b.bytes(), s.size-b.bytes()
+			s.batches[i], m.bytes, s.size = nil, b.bytes(), s.size-b.bytes()
 			s.memory.Shrink(m.bytes)
 		}
-		next++
 		m.open = func(w *Worker) (Operator, error) { return open(w, b) }
-		return m, nil
+		return m, true
 	}}
 }
 
@@ -190,9 +166,8 @@ func (p *parallelAggregation) reviewSingletons(ctx context.Context, last bool) e
 // partitionSingletons passes the buffered rows to the final aggregation: those whose keys may repeat, or without a filter all.
 func (p *parallelAggregation) partitionSingletons(ctx context.Context, filter *agg.RepeatFilter) error {
 	slices.SortStableFunc(p.singles.batches, func(a, b *hashedBatch) int { return cmp.Compare(a.morsel, b.morsel) })
-	var sinks sync.Map // *groupSink by *Worker
+	sinks := make([]*groupSink, p.of.plan.env.Parallel.Width())
 	m := p.singles.morsels(p.of.plan, filter == nil, func(w *Worker, b *hashedBatch) (Operator, error) {
-		sink, _ := sinks.Load(w)
 		rows := b.Batch
 		if filter != nil {
 			var repeated []int32
@@ -202,11 +177,10 @@ func (p *parallelAggregation) partitionSingletons(ctx context.Context, filter *a
 		if rows.Rows == 0 {
 			return NewValues(nil), nil
 		}
-		return NewValues(nil), sink.(*groupSink).addDense(w.team.ctx, rows.Cols, rows.Rows, b.morsel)
+		return NewValues(nil), sinks[w.Number].addDense(w.team.ctx, rows.Cols, rows.Rows, b.morsel)
 	})
-	return p.run(ctx, m, func(w *Worker, in Operator) (Operator, error) {
-		s, err := p.newSink(w, nil, p.of.plan.in(w.Env))
-		sinks.Store(w, s)
+	return p.run(ctx, m, func(w *Worker, in Operator) (_ Operator, err error) {
+		sinks[w.Number], err = p.newSink(w, nil, p.of.plan.in(w.Env))
 		return in, err
 	})
 }
@@ -218,7 +192,7 @@ func (p *parallelAggregation) finishSingletons(ctx context.Context) (*Morsels, e
 	}
 	p.bypassing = false
 	s, plan, earlier := p.singles, p.of.plan, p.final.chunks
-	filter := agg.NewRepeatFilter(s.rows+p.final.rows, s.repeats())
+	filter := agg.NewRepeatFilter(s.rows+p.final.rows, s.sample.repeats())
 	s.size += filter.Bytes()
 	s.memory.Overdraw(filter.Bytes())
 	hashers := make([]keyHasher, plan.env.Parallel.Width())
@@ -236,13 +210,27 @@ func (p *parallelAggregation) finishSingletons(ctx context.Context) (*Morsels, e
 	}
 	optimization.SingletonBypass.Applied()
 	return s.morsels(plan, true, func(w *Worker, b *hashedBatch) (Operator, error) {
-		out, err := plan.in(w.Env).ungrouped(b.Batch, false)
+		out, err := plan.in(w.Env).ungrouped(b.Batch)
 		if out.Sel = b.Sel; err != nil { // it may concern a row that is only a part of its group
-			out, err = plan.in(w.Env).ungrouped(column.Compact(b.Batch), false)
+			out, err = plan.in(w.Env).ungrouped(column.Compact(b.Batch))
 		}
 		if len(b.Sel) == out.Rows {
 			out.Sel = nil
 		}
 		return NewValues(plan.fields, out), err
 	}), p.partitionSingletons(ctx, filter)
+}
+
+// ungrouped returns a group for each row of a dense batch, with its results.
+func (p *groupPlan) ungrouped(b Batch) (Batch, error) {
+	t, err := p.newStates()
+	if err != nil {
+		return Batch{}, err
+	}
+	t.setGroups(b.Rows)
+	if err := t.update(groupPerRow(b.Rows), b.Cols); err != nil {
+		return Batch{}, err
+	}
+	cols, err := t.results(0, b.Rows, false)
+	return Batch{Cols: append(cols, b.Cols[p.keysAt:][:p.groupBy]...), Rows: b.Rows}, err
 }

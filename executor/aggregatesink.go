@@ -10,6 +10,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // groupSink is one worker's part of a parallelAggregation. It evaluates the worker's rows, and passes them or their states on.
@@ -27,6 +28,17 @@ type groupSink struct {
 	rows  int          // that its table has received
 	first int          // the morsel of the table's first rows, so that a group tends to keep its first spelling
 	pass  int          // the rows that are still to bypass it
+
+	// The other fields are for a plan that repeatsGroups.
+	emitted    []Batch       // results that have not been returned
+	aliased    bool          // the last of them is valid only until the next input batch
+	having     *havingFilter // may be nil
+	order      keyOrder
+	ascending  bool // the first key has ascended so far
+	partitions bool // it has changed to the second form
+	// total counts the rows of all local tables, and reviewed is rows at the last call of adapt.
+	total, reviewed int
+	usage           optimization.Usage
 }
 
 // localGroupsMax is the size at which a local table is flushed.
@@ -35,7 +47,9 @@ const localGroupsMax = 128 << 10
 // newSink adds a sink for a worker's copy of the plan. Without eval, it takes no batches, and bypasses its local table.
 func (p *parallelAggregation) newSink(w *Worker, eval *evaluator, plan *groupPlan) (s *groupSink, err error) {
 	s = &groupSink{of: p, worker: w, first: -1, eval: eval, plan: plan}
+	p.mu.Lock()
 	p.sinks = append(p.sinks, s)
+	p.mu.Unlock()
 	if s.final, err = newRadixScatter(p.final.plan.types, p.final.keys, plan.env.Expr); err != nil {
 		return s, err
 	}
@@ -48,7 +62,14 @@ func (p *parallelAggregation) newSink(w *Worker, eval *evaluator, plan *groupPla
 	if p.division == nil || p.division.plain == nil {
 		return s, nil
 	}
-	s.local = &aggregation{eval: eval, plan: p.division.plain.plan.in(plan.env), account: account{memory: plan.env.Memory}}
+	if s.having = p.of.having; w != nil && s.having != nil {
+		if s.having, err = s.having.forWorker(plan); err != nil {
+			return nil, err
+		}
+	}
+	s.ascending = plan.isAdaptive() && (s.having == nil || !s.having.flushSplits)
+	s.local = &aggregation{eval: eval, plan: p.division.plain.plan.in(plan.env), having: s.having,
+		account: account{memory: plan.env.Memory}}
 	if eval == nil {
 		s.pass = math.MaxInt
 	} else if p.unreduced.Load() {
@@ -78,7 +99,7 @@ func (s *groupSink) add(ctx context.Context, b Batch) error {
 	if s.local != nil && s.local.table.count == 0 {
 		s.first = morsel
 	}
-	onlyLocal := s.local != nil && len(s.distinct) == 0 && s.pass <= 0 && !s.of.bypassing
+	onlyLocal := s.local != nil && len(s.distinct) == 0 && s.pass <= 0 && !s.of.bypassing && !s.skipsTable()
 	if onlyLocal {
 		if ok, err := s.local.addRuns(ctx, b); ok || err != nil {
 			return err
@@ -111,8 +132,11 @@ func (s *groupSink) interruptIf(due bool) {
 // addDense takes evaluated rows, which come from the morsel with the given number.
 func (s *groupSink) addDense(ctx context.Context, cols []arrow.Array, rows, morsel int) error {
 	p := s.of
-	if p.division == nil {
+	if p.division == nil || s.skipsTable() {
 		s.interruptIf(p.final.add(s.final.chunk(cols, rows, morsel)))
+		if p.division != nil {
+			s.reviewPartitioning()
+		}
 		return nil
 	}
 	for i, part := range p.division.distinct {
@@ -128,17 +152,19 @@ func (s *groupSink) addDense(ctx context.Context, cols []arrow.Array, rows, mors
 	cols = elementsAt(cols, p.division.plain.columns)
 	if s.pass > 0 {
 		s.pass -= rows
-		t, err := s.local.plan.tableOfRows(cols, rows)
+		b, err := s.local.plan.statesOfRows(cols, rows)
 		if err != nil {
 			return err
 		}
-		return s.addStates(p.division.plain, Batch{Cols: t.rows, Rows: rows}, morsel)
+		s.aliased = s.plan.repeatsGroups()
+		return s.addStates(p.division.plain, b, morsel)
 	}
 	if err := s.local.table.add(cols, rows); err != nil {
 		return err
 	}
-	s.rows += rows
-	return s.review(ctx)
+	s.having.mark(s.local.table, cols, rows)
+	s.rows, s.total = s.rows+rows, s.total+rows
+	return s.review(ctx, cols[:s.plan.groupBy])
 }
 
 // withoutNulls returns the rows of cols in which no argument is NULL, and their number.
@@ -154,35 +180,56 @@ func withoutNulls(cols, args []arrow.Array, rows int) ([]arrow.Array, int) {
 	return gatherAll(nil, cols, kept), len(kept)
 }
 
-// review flushes the local table if it is large. The next rows bypass it if it has hardly reduced the last ones.
-func (s *groupSink) review(ctx context.Context) error {
-	t, env := s.local.table, s.of.of.plan.env
-	large := t.count >= expr.Threshold(env.Expr, localGroupsMax, 4*loweredBatchRows) ||
-		t.bytes() > env.Memory.Share(int64(8*env.workersWithin(workerBytes).Width()), math.MaxInt64)
-	sampled := large || s.rows >= sampleThreshold(env.Expr)
+// isFull charges the local table, and reports whether it has outgrown its share of 1/part of the query's memory.
+func (s *groupSink) isFull(part int) bool {
+	env, bytes := s.of.of.plan.env, s.local.table.bytes()
+	return bytes > env.Memory.Share(int64(part*env.workersWithin(workerBytes).Width()), math.MaxInt64) || s.local.set(bytes) != nil
+}
+
+// review flushes the local table if it is large. The next rows bypass it if it has hardly reduced the last ones. keys are those of
+// the last batch, or nil if that is unknown.
+func (s *groupSink) review(ctx context.Context, keys []arrow.Array) error {
+	if s.plan.repeatsGroups() {
+		return s.adapt(ctx, keys)
+	}
+	t, x := s.local.table, s.plan.env.Expr
+	large := t.count >= expr.Threshold(x, localGroupsMax, 4*loweredBatchRows) || s.isFull(8) // the rest is for the partitions
+	sampled := large || s.rows >= sampleThreshold(x)
 	if t.count > 1 && sampled && 4*t.count > 3*s.rows {
 		s.of.unreduced.Store(true)
 		s.interruptIf(100*t.count >= singletonPercent*s.rows && !s.of.unique.Swap(true))
 		s.pass = s.passThreshold()
-	} else if !large && s.local.set(t.bytes()) == nil {
+	} else if !large {
 		return nil
 	}
+	return s.restart(ctx)
+}
+
+// restart flushes the local table before the end of the input, and begins another.
+func (s *groupSink) restart(ctx context.Context) error {
+	s.having.beforeEarlyFlush()
 	if err := s.flush(ctx); err != nil {
 		return err
 	}
 	return s.resetLocal()
 }
 
-// flush passes the states of the local table on, and drops it.
+// flush passes the states of the local table on, and drops it. Its memory stays charged.
 func (s *groupSink) flush(ctx context.Context) error {
 	if s.local == nil {
 		return nil
 	}
-	t := s.local.table
+	t, size := s.local.table, column.BatchSize
+	if s.plan.repeatsGroups() {
+		size = batchRows(s.plan.env.Expr)
+	}
 	s.local.table, s.rows = nil, 0
-	s.local.account.close()
-	for from := 0; from < t.count; from += column.BatchSize {
-		b, err := t.output(from, min(from+column.BatchSize, t.count), true)
+	defer s.having.reset()
+	for from := 0; from < t.count; from += size {
+		b, err := t.output(from, min(from+size, t.count), true)
+		if err == nil {
+			b, err = s.having.apply(b, from)
+		}
 		if err == nil {
 			err = cmp.Or(checkpoint(ctx), s.addStates(s.of.division.plain, b, s.first))
 		}
@@ -195,6 +242,10 @@ func (s *groupSink) flush(ctx context.Context) error {
 
 // addStates takes dense states of some of the functions.
 func (s *groupSink) addStates(part *groupSubplan, b Batch, morsel int) error {
+	if s.plan.repeatsGroups() {
+		s.emitted = append(s.emitted, b)
+		return nil
+	}
 	cols, err := part.allStates(s.plan, b)
 	if err == nil {
 		s.interruptIf(s.of.final.add(s.final.chunk(cols, b.Rows, morsel)))

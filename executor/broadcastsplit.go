@@ -32,7 +32,7 @@ func (b *Broadcast) Split(col int, intervals []KeyInterval, n int) (parts []*Bro
 			case len(sel) == batch.Rows && len(sel) >= column.BatchSize/4:
 				parts[i].batches = append(parts[i].batches, batch) // shared with b
 			case len(sel) > 0 && err == nil:
-				err = stages[i].add(batch, sel, parts[i].Add)
+				err = stages[i].add(batch, sel, stageBytes, parts[i].Add)
 			}
 		}
 	}

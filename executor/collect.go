@@ -182,13 +182,7 @@ func appendBounded(b *column.Builder, a arrow.Array, sel []int32) error {
 	return nil
 }
 
-func (c *collector) bytes() int64 {
-	n := int64(0)
-	for _, b := range c.out {
-		n += b.Bytes()
-	}
-	return n
-}
+func (c *collector) bytes() int64 { return rowStage(c.out).bytes() }
 
 // columns are the collected input columns; they alias the collector.
 func (c *collector) columns() []arrow.Array { return arrays(c.out[:c.inputs]) }

@@ -8,7 +8,7 @@ func (d decorator) AllowEncoded()                { AllowEncoded(d.Operator) }
 func (d decorator) AcceptMorsels()               { AcceptMorsels(d.Operator) }
 func (d decorator) Narrow(col int, keys *KeySet) { Narrow(d.Operator, col, keys) }
 func (d decorator) Top(col int, top *TopRows)    { TellTop(d.Operator, col, top) }
-func (d decorator) Lasting() bool                { return hasStableBatches(d.Operator) }
+func (d decorator) Lasting() bool                { return IsLasting(d.Operator) }
 func (d decorator) decorated() Operator          { return d.Operator }
 
 // undecorated returns op without its decorators.

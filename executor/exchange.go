@@ -117,10 +117,8 @@ func (p *Partitioner) Add(b Batch) error {
 		return p.emit(only, column.Compact(b))
 	}
 	for i, rows := range p.rows {
-		if len(rows) > 0 {
-			if err := p.stages[i].add(b, rows, p.emitTo(i)); err != nil {
-				return err
-			}
+		if err := p.stages[i].add(b, rows, stageBytes, p.emitTo(i)); err != nil {
+			return err
 		}
 	}
 	return nil

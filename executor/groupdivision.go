@@ -35,12 +35,12 @@ func isCostly(fn funcPlan) bool {
 }
 
 func (p *groupPlan) isSplittable() bool {
-	return !slices.ContainsFunc(p.funcs, func(fn funcPlan) bool { return !fn.isSplittable() })
+	return p.repeatsGroups() || !slices.ContainsFunc(p.funcs, func(fn funcPlan) bool { return !fn.isSplittable() })
 }
 
 // isDivisible reports whether divide applies: all functions are splittable, apart from DISTINCT.
 func (p *groupPlan) isDivisible() bool {
-	return !slices.ContainsFunc(p.funcs, func(fn funcPlan) bool { return !fn.ignoresOrder() })
+	return p.repeatsGroups() || !slices.ContainsFunc(p.funcs, func(fn funcPlan) bool { return !fn.ignoresOrder() })
 }
 
 // isPartitionable reports whether the plan can run as a parallelAggregation. Each partition would need an instance of a WebAssembly

@@ -233,8 +233,7 @@ func (s *exprSet) add(e *tipb.Expr, reuse bool) (int, error) {
 type groupTable struct {
 	plan    *groupPlan
 	funcs   []aggFunc
-	grouper *agg.Grouper  // nil: one group of all rows, or each row is one
-	rows    []arrow.Array // what a table of rows puts out, see tableOfRows
+	grouper *agg.Grouper // nil: one group of all rows, or each row is one
 	groups  []uint32
 	count   int // of groups
 	// bytewise means that the grouper ignores collations, see compareBytes.
@@ -352,9 +351,6 @@ func (t *groupTable) divisible() (sets []*agg.Distinct) {
 
 // output makes the batch of groups [from, to): the result, or, with state set, all functions' partial state.
 func (t *groupTable) output(from, to int, state bool) (Batch, error) {
-	if t.rows != nil {
-		return t.outputRows(from, to), nil
-	}
 	cols, err := t.results(from, to, state)
 	if err != nil {
 		return Batch{}, err

@@ -1,13 +1,13 @@
 package executor
 
 import (
-	"context"
-
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 )
 
 // OfWholeGroups returns a selection for HAVING pushdown: its conditions apply to complete groups of the partial aggregation below
@@ -23,71 +23,65 @@ func OfWholeGroups(conds []*tipb.Expr) *tipb.Selection {
 	return &tipb.Selection{RpnConditions: []*tipb.RpnExpr{{Exprs: conds}}}
 }
 
-// GroupsBelow returns the aggregation below e if e is an OfWholeGroups selection, and e otherwise.
-func GroupsBelow(e *tipb.Executor) *tipb.Executor {
-	if e.Tp == tipb.ExecType_TypeSelection && len(e.Selection.GetRpnConditions()) > 0 {
-		return e.Selection.Child
-	}
-	return e
-}
-
-// havingFilter is the operator of an OfWholeGroups selection.
+// havingFilter applies an OfWholeGroups selection to the tables of one worker. It tracks the groups that may be incomplete: those
+// at either end of an input batch. A batch covers a contiguous key range, so it contains all rows whose first group-by value lies
+// strictly between its first and last one. A nil filter passes all groups.
 type havingFilter struct {
-	Operator // the aggregation, possibly in a decorator
-	groups   *aggregation
-	filter   *expr.Filter
-	sel      []int32
+	conds      []*tipb.Expr
+	filter     *expr.Filter
+	incomplete []bool // per group: it may have rows elsewhere
+	unknown    bool   // any group may be incomplete, for example after a spill
+	// flushSplits says that the rows of a key range come in several batches, between which an early flush would split its groups.
+	flushSplits bool
 }
 
-// newHavingFilter returns nil for an ordinary selection. It fails unless in is a hash aggregation with GROUP BY.
-func newHavingFilter(d *tipb.Selection, in Operator, env *Env) (*havingFilter, error) {
-	if len(d.RpnConditions) == 0 {
-		return nil, nil
+// pushHaving has the aggregation in evaluate an OfWholeGroups selection. It fails unless that has a GROUP BY.
+func pushHaving(d *tipb.Selection, in Operator, env *Env) (err error) {
+	a, ok := undecorated(in).(*aggregation)
+	if !ok || a.plan.groupBy == 0 || a.having != nil {
+		return &UnsupportedError{What: "selection of groups without an aggregation"}
 	}
-	groups, ok := undecorated(in).(*aggregation)
-	if !ok || groups.plan.groupBy == 0 {
-		return nil, &UnsupportedError{What: "selection of groups without an aggregation"}
-	}
-	filter, err := expr.NewFilter(d.RpnConditions[0].Exprs, in.Fields(), env.Expr)
-	groups.cuts = &boundaryGroups{unknown: !env.Sequential && env.Parallel.Width() > 1 || !coversKeyRanges(groups.in)}
-	if returnsUnmatchedLater(groups.in) {
-		groups.order = nil // an early flush would split groups that boundaryGroups reports as complete
-	}
-	return &havingFilter{Operator: in, groups: groups, filter: filter}, err
+	a.having = &havingFilter{conds: d.RpnConditions[0].Exprs, flushSplits: returnsUnmatchedLater(a.in),
+		unknown: env.runsPipelines(optimization.ParallelAggregation) || !coversKeyRanges(a.in)}
+	a.having.filter, err = expr.NewFilter(a.having.conds, in.Fields(), env.Expr)
+	return err
 }
 
-func (s *havingFilter) Next(ctx context.Context) (Batch, error) {
-	for {
-		b, err := s.Operator.Next(ctx)
-		if err != nil {
-			return Batch{}, err
+// forWorker returns the filter for a worker's copy of the plan.
+func (h *havingFilter) forWorker(p *groupPlan) (*havingFilter, error) {
+	filter, err := expr.NewFilter(h.conds, p.fields, p.env.Expr)
+	return &havingFilter{conds: h.conds, filter: filter, unknown: h.unknown, flushSplits: h.flushSplits}, err
+}
+
+// output returns the results of the groups [from, to) of t that pass.
+func (h *havingFilter) output(t *groupTable, from, to int) (Batch, error) {
+	b, err := t.output(from, to, false)
+	if err != nil {
+		return b, err
+	}
+	return h.apply(b, from)
+}
+
+// apply selects the groups of a dense batch that satisfy the conditions or may be incomplete. The first has the number from.
+func (h *havingFilter) apply(b Batch, from int) (Batch, error) {
+	if h == nil || h.unknown {
+		return b, nil
+	}
+	passed, err := h.filter.Apply(b)
+	if err != nil || passed == nil {
+		return b, err
+	}
+	b.Sel = []int32{}
+	for i, incomplete := range h.incomplete[from:][:b.Rows] {
+		holds := len(passed) > 0 && int(passed[0]) == i
+		if holds {
+			passed = passed[1:]
 		}
-		incomplete := s.groups.cuts.flags(s.groups.next-b.Rows, s.groups.next)
-		if incomplete == nil {
-			return b, nil
-		}
-		passed, err := s.filter.Apply(b)
-		if err != nil {
-			return Batch{}, err
-		}
-		if passed == nil {
-			return b, nil
-		}
-		s.sel = s.sel[:0]
-		for i, c := range incomplete {
-			holds := len(passed) > 0 && int(passed[0]) == i
-			if holds {
-				passed = passed[1:]
-			}
-			if holds || c {
-				s.sel = append(s.sel, int32(i))
-			}
-		}
-		if len(s.sel) > 0 {
-			b.Sel = s.sel
-			return b, nil
+		if holds || incomplete {
+			b.Sel = append(b.Sel, int32(i))
 		}
 	}
+	return column.Compact(b), nil
 }
 
 // coversKeyRanges reports whether each batch of op comes from one contiguous key range of a scan.
@@ -119,20 +113,14 @@ func returnsUnmatchedLater(op Operator) bool {
 	return false
 }
 
-// boundaryGroups tracks the groups of a table that may be incomplete: those at either end of an input batch. A batch covers a
-// contiguous key range, so it contains all rows whose first group-by value lies strictly between its first and last one.
-type boundaryGroups struct {
-	incomplete []bool // per group: it may have rows elsewhere
-	unknown    bool   // any group may be incomplete, for example after a spill
-}
-
-// mark flags the groups at both ends of a batch. groups holds the group of each row, first is the first group-by column, and count
-// is the number of groups in the table. All groups of the batch are flagged if first has NULLs or is not an integer column.
-func (c *boundaryGroups) mark(groups []uint32, first arrow.Array, count int) {
-	if c == nil || c.unknown || len(groups) == 0 {
+// mark flags the groups at both ends of the dense rows that t has just received. It flags all of them if the first group-by column
+// has NULLs or is not an integer column.
+func (h *havingFilter) mark(t *groupTable, cols []arrow.Array, rows int) {
+	if h == nil || h.unknown {
 		return
 	}
-	c.incomplete = append(c.incomplete, make([]bool, count-len(c.incomplete))...)
+	groups, first := t.groups[:rows], cols[t.plan.keysAt]
+	h.incomplete = append(h.incomplete, make([]bool, t.count-len(h.incomplete))...)
 	from, to := 0, 0
 	switch a := first.(type) {
 	case *array.Int64:
@@ -144,10 +132,10 @@ func (c *boundaryGroups) mark(groups []uint32, first arrow.Array, count int) {
 		from, to = 0, 0
 	}
 	for _, g := range groups[:from] {
-		c.incomplete[g] = true
+		h.incomplete[g] = true
 	}
 	for _, g := range groups[to:] {
-		c.incomplete[g] = true
+		h.incomplete[g] = true
 	}
 }
 
@@ -163,24 +151,22 @@ func interior[T comparable](vals []T) (from, to int) {
 	return from, to
 }
 
-// flags returns for each group in [from, to) whether it may be incomplete. nil means that all may be.
-func (c *boundaryGroups) flags(from, to int) []bool {
-	if c.unknown {
-		return nil
+// invalidate records that any group may be incomplete from now on.
+func (h *havingFilter) invalidate() {
+	if h != nil {
+		h.unknown = true
 	}
-	return c.incomplete[from:to]
 }
 
-// invalidate records that any group may be incomplete from now on.
-func (c *boundaryGroups) invalidate() {
-	if c != nil {
-		c.unknown = true
+func (h *havingFilter) beforeEarlyFlush() {
+	if h != nil && h.flushSplits {
+		h.unknown = true
 	}
 }
 
 // reset clears the flags for a new table.
-func (c *boundaryGroups) reset() {
-	if c != nil {
-		c.incomplete = c.incomplete[:0]
+func (h *havingFilter) reset() {
+	if h != nil {
+		h.incomplete = h.incomplete[:0]
 	}
 }

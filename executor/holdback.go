@@ -50,13 +50,10 @@ type Holdback struct {
 	room   int64 // the bound of added
 	added  int64
 
-	// The rows are those of kept, then those of the file, then last. The last batch is not charged, so a stream whose batches are
-	// final one by one costs nothing.
-	kept   []Batch
-	writer *spill.Writer
-	run    *spill.Run
-	reader *spill.Reader
-	last   []Batch
+	// The rows are those of the queue, then last. The last batch is not charged, so a stream whose batches are final one by one
+	// costs nothing.
+	batchQueue
+	last []Batch
 }
 
 var _ Operator = (*Holdback)(nil)
@@ -99,18 +96,13 @@ func (h *Holdback) Fields() []*tipb.FieldType { return h.fields }
 // Next implements Operator. The batches belong to the caller.
 func (h *Holdback) Next(context.Context) (Batch, error) {
 	if len(h.kept) > 0 {
-		b := h.kept[0]
-		h.kept[0], h.kept = Batch{}, h.kept[1:]
-		h.pool.release(column.Size(b))
-		return b, nil
+		h.pool.release(column.Size(h.kept[0]))
 	}
-	if h.writer != nil {
-		if b, err := h.nextSpilled(); !errors.Is(err, io.EOF) {
-			return b, err
-		}
-		if err := h.removeFile(); err != nil {
-			return Batch{}, err
-		}
+	if b, err := h.next(); !errors.Is(err, io.EOF) {
+		return b, err
+	}
+	if err := h.clear(); err != nil {
+		return Batch{}, err
 	}
 	if len(h.last) == 0 {
 		h.added = 0
@@ -121,37 +113,11 @@ func (h *Holdback) Next(context.Context) (Batch, error) {
 	return b, nil
 }
 
-func (h *Holdback) nextSpilled() (_ Batch, err error) {
-	if h.reader == nil {
-		if h.run, err = h.writer.Finish(); err != nil {
-			return Batch{}, err
-		}
-		if h.reader, err = h.run.Open(); err != nil {
-			return Batch{}, err
-		}
-	}
-	return h.reader.Next()
-}
-
-func (h *Holdback) removeFile() (err error) {
-	if h.writer != nil {
-		err = h.writer.Abort()
-	}
-	if h.reader != nil {
-		err = errors.Join(err, h.reader.Close())
-	}
-	if h.run != nil {
-		err = errors.Join(err, h.run.Remove())
-	}
-	h.writer, h.reader, h.run = nil, nil, nil
-	return err
-}
-
 // Close implements Operator. It discards the rows, and may be called more than once.
 func (h *Holdback) Close() error {
 	for _, b := range h.kept {
 		h.pool.release(column.Size(b))
 	}
-	h.kept, h.last, h.added = nil, nil, 0
-	return h.removeFile()
+	h.last, h.added = nil, 0
+	return h.clear()
 }

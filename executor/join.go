@@ -267,8 +267,11 @@ func (j *hashJoin) prepare(ctx context.Context) error {
 	j.done = len(j.build.order) == 0 && !j.kind.mark && !j.kind.anti && !j.probeKept()
 	j.index = newNullAwareIndex(j)
 	j.pushRuntimeFilters()
-	if j.mayUseTeam = j.canProbeInParallel(); j.mayUseTeam {
-		AcceptMorsels(j.probe.in)
+	if !j.canUseWorkers() {
+		return nil
+	}
+	AcceptMorsels(j.probe.in)
+	if j.mayUseTeam = !j.env.Sequential && j.probe.scan == nil; j.mayUseTeam {
 		j.sliceProbe()
 	}
 	return nil

@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -59,7 +60,7 @@ var errOperandFails = errors.New("executor: an operand of IN cannot be evaluated
 // newNullAwareIndex returns nil if the precondition does not hold.
 func newNullAwareIndex(j *hashJoin) *nullAwareIndex {
 	d, build := j.desc, j.build
-	if j.cond == nil || len(j.cond.fromIn) == 0 || j.nullAware || j.member || !j.env.Expr.Enabled(optimization.NullAwareIndex) ||
+	if j.cond == nil || len(j.cond.fromIn) == 0 || j.nullAware || !j.env.Expr.Enabled(optimization.NullAwareIndex) ||
 		!build.hasLongLists(expr.Threshold(j.env.Expr, rangeJoinCandidatesMin, 2)) || build.shortcut != nil ||
 		slices.ContainsFunc(slices.Concat(d.OtherConditions, d.OtherEqConditionsFromIn), expr.IsVolatile) {
 		return nil
@@ -71,6 +72,13 @@ func newNullAwareIndex(j *hashJoin) *nullAwareIndex {
 	optimization.NullAwareIndex.Applied()
 	list = list[:min(len(list), maxIndexedOperands)]
 	return &nullAwareIndex{join: j, equalities: list, tables: map[operandSet]*operandTable{}, account: newAccount(j.env)}
+}
+
+// inherit shares the tables that the index of a worker's original join has, unless a search changes them.
+func (x *nullAwareIndex) inherit(from *nullAwareIndex) {
+	if from != nil && !x.join.buildLeft {
+		x.tables, x.failed = maps.Clone(from.tables), from.failed
+	}
 }
 
 func (x *nullAwareIndex) close() {

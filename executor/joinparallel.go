@@ -23,14 +23,8 @@ import (
 // canUseWorkers reports whether copies of the join may run on workers.
 func (j *hashJoin) canUseWorkers() bool {
 	d := j.desc
-	return j.env.runsPipelines(optimization.ParallelJoin) &&
+	return j.env.hasWorkers(optimization.ParallelJoin) &&
 		!anySerialExpr(d.LeftJoinKeys, d.RightJoinKeys, d.LeftConditions, d.RightConditions, d.OtherConditions, d.OtherEqConditionsFromIn)
-}
-
-// canProbeInParallel reports whether workers could probe the table, which is built. The join must have no build-side condition. Its
-// probe side must not be a scan that decodes columns on demand. A nullAwareIndex cannot be shared.
-func (j *hashJoin) canProbeInParallel() bool {
-	return j.probe.scan == nil && j.index == nil && j.build.filter == nil && j.canUseWorkers()
 }
 
 // AcceptMorsels is called by the function of that name.
@@ -40,7 +34,12 @@ func (j *hashJoin) AcceptMorsels() { j.parallel.accepted = true }
 func (j *hashJoin) probeInParallel(ctx context.Context, m *Morsels) error {
 	stage := len(m.stages)
 	m.Then(func(w *Worker, in Operator) (Operator, error) {
-		return j.newMember(w.team.ctx, w.Env, in, stage == len(m.stages)-1)
+		member, err := j.newMember(w.team.ctx, w.Env, in, stage == len(m.stages)-1)
+		if err == nil && member.index != nil {
+			member.index.inherit(j.index)
+			w.ended = append(w.ended, member.index.close)
+		}
+		return member, err
 	})
 	if s, ok := j.probe.input.(*probeSlices); ok {
 		s.parallel = true
@@ -50,7 +49,7 @@ func (j *hashJoin) probeInParallel(ctx context.Context, m *Morsels) error {
 }
 
 // newMember returns a join that probes the table of j with the rows of in. last means that its results go to another goroutine.
-func (j *hashJoin) newMember(ctx context.Context, env *Env, in Operator, last bool) (Operator, error) {
+func (j *hashJoin) newMember(ctx context.Context, env *Env, in Operator, last bool) (*hashJoin, error) {
 	shared := &Broadcast{fields: j.build.in.Fields()}
 	shared.table.Store(&j.build.joinTable)
 	inputs := []Operator{in, shared.Source()}
@@ -61,8 +60,9 @@ func (j *hashJoin) newMember(ctx context.Context, env *Env, in Operator, last bo
 	if err != nil {
 		return nil, err
 	}
+	w.build.shared = shared // its rows have passed the conditions of their side
 	w.member, w.builtState, w.build.elsewhere, w.output.need = true, j.builtState, j.build.elsewhere, j.output.need
-	if last && hasStableBatches(in) {
+	if last && IsLasting(in) {
 		w.output.lazy, w.output.apart = j.output.lazy, true
 	}
 	return w, w.prepare(ctx)
@@ -104,7 +104,7 @@ func (s *probeSlices) Next(ctx context.Context) (Batch, error) {
 }
 
 // Lasting is false for a slice, so that its morsel holds only its own rows.
-func (s *probeSlices) Lasting() bool { return s.whole && hasStableBatches(s.Operator) }
+func (s *probeSlices) Lasting() bool { return s.whole && IsLasting(s.Operator) }
 
 // finishRows returns the build rows that depend on their matches, after the probe side has ended.
 func (j *hashJoin) finishRows(ctx context.Context) (Batch, error) {
@@ -124,20 +124,14 @@ func (j *hashJoin) finishRows(ctx context.Context) (Batch, error) {
 
 // tailMorsels hands over the remaining build rows.
 func (j *hashJoin) tailMorsels() *Morsels {
-	next, size := j.tail, parallelThreshold(j.env.Expr)/2
+	first, size := j.tail, parallelThreshold(j.env.Expr)/2
 	j.tail = j.build.size
-	return &Morsels{fields: j.fields, next: func(context.Context) (morsel, error) {
-		from := next
-		if next += size; from >= j.build.size {
-			return morsel{}, io.EOF
-		}
-		return morsel{open: func(w *Worker) (Operator, error) {
-			part := &hashJoin{kind: j.kind, left: j.left, right: j.right, fields: j.fields, buildLeft: j.buildLeft, build: j.build,
-				env: w.Env, builtState: j.builtState, tail: from, output: newJoinOutput(j.fields)}
-			part.output.need, part.output.apart = j.output.need, true
-			return &tailRange{part, min(from+size, j.build.size)}, nil
-		}}, nil
-	}}
+	return numberedMorsels(j.fields, (j.tail-first+size-1)/size, func(w *Worker, i int) (Operator, error) {
+		part := &hashJoin{kind: j.kind, left: j.left, right: j.right, fields: j.fields, buildLeft: j.buildLeft, build: j.build,
+			env: w.Env, builtState: j.builtState, tail: first + i*size, output: newJoinOutput(j.fields)}
+		part.output.need, part.output.apart = j.output.need, true
+		return &tailRange{part, min(part.tail+size, j.build.size)}, nil
+	})
 }
 
 // tailRange is a morsel of build rows.

@@ -111,17 +111,8 @@ func (s *joinSplit) splitProbe(ctx context.Context) (err error) {
 	if s.parts, err = newPartitions(&s.join.account, p.in.Fields(), s.keyTypes, s.depth); err != nil {
 		return err
 	}
-	for {
-		b, err := p.in.Next(ctx)
-		if err == io.EOF {
-			break
-		}
-		if err != nil {
-			return err
-		}
-		if err := s.addProbe(b); err != nil {
-			return err
-		}
+	if err := EachBatch(ctx, p.in, s.addProbe); err != nil {
+		return err
 	}
 	if s.sides[sideProbe], err = s.parts.finishAll(); err != nil {
 		return err
@@ -194,24 +185,20 @@ func (s *joinSplit) pairsAtOnce() int {
 
 // morsels hands over the remaining pairs. A pair that does not fit after all is split again by its worker.
 func (s *joinSplit) morsels(width int) *Morsels {
-	next := s.next
+	first := s.next
 	s.next = fanOut
-	return &Morsels{fields: s.join.fields, width: width, next: func(context.Context) (morsel, error) {
-		pair := next
-		if next++; pair >= fanOut {
-			return morsel{}, io.EOF
+	m := numberedMorsels(s.join.fields, fanOut-first, func(w *Worker, i int) (Operator, error) {
+		env := *w.Env
+		env.Spill = s.env.Spill
+		part, err := s.open(first+i, &env)
+		if err != nil {
+			return nil, err
 		}
-		return morsel{open: func(w *Worker) (Operator, error) {
-			env := *w.Env
-			env.Spill = s.env.Spill
-			part, err := s.open(pair, &env)
-			if err != nil {
-				return nil, err
-			}
-			part.retains = true
-			return part, nil
-		}}, nil
-	}}
+		part.retains = true
+		return part, nil
+	})
+	m.width = width
+	return m
 }
 
 // pairJoin joins a pair of files, and removes them when it is closed.

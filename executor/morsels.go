@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 )
 
 // Morsels is a parallel pipeline: a source of morsels, and the streaming operators that each worker applies to them.
@@ -22,20 +23,29 @@ import (
 type Morsels struct {
 	fields []*tipb.FieldType // of the source
 	// next returns the next morsel in the order of rows, or io.EOF. Only the statement's goroutine calls it, so it may block.
-	next   func(context.Context) (morsel, error)
+	next func(context.Context) (morsel, error)
+	// at replaces next for a source in memory. It is called for the numbers 0, 1, 2 and so on until it returns false, by one worker
+	// at a time. The workers then do not depend on the statement's goroutine.
+	at     func(number int) (morsel, bool)
 	stages []Stage
 	// width, if not 0, bounds the morsels that are in progress.
 	width int
 	// kept says that the consumer holds the results in memory anyway, so that morsels may buffer many more of them.
 	kept bool
+	// anyOrder lets the results of a morsel overtake those of earlier ones.
+	anyOrder bool
 	// dense has the workers copy the selected rows of each result.
 	dense bool
 	// scans says that the operators of the morsels are Scans, whose batches need not be lasting.
 	scans bool
 	// explain, if not nil, is called by the statement's goroutine with the error of a morsel, and returns the one to report.
 	explain func(context.Context, error) error
-	// ended are called by the statement's goroutine once no worker runs, also after an error.
-	ended []func()
+	// slot, if not nil, is yielded between the steps of the statement's goroutine, in place of Env.Slot.
+	slot *scheduler.Slot
+	// columns, if not nil, are the only ones that the consumer reads.
+	columns []uint32
+	// ended, if not nil, is called by the statement's goroutine once no worker runs, also after an error.
+	ended func()
 }
 
 // morsel is a part of a source's rows.
@@ -47,7 +57,7 @@ type morsel struct {
 }
 
 // Stage builds a worker's copy of a streaming operator. The copy must pass on an error of its input, and continue at the next call.
-// It must not hold back rows, and is never closed. No two calls of a pipeline's stages overlap.
+// It must not hold back rows, and is never closed. Several workers may call it at a time.
 type Stage func(w *Worker, in Operator) (Operator, error)
 
 // Error implements error. Users see it only if an operator fails to handle what it has accepted.
@@ -55,6 +65,28 @@ func (*Morsels) Error() string { return "executor: a parallel pipeline was not r
 
 // Then appends a stage.
 func (m *Morsels) Then(s Stage) { m.stages = append(m.stages, s) }
+
+// numberedMorsels returns a pipeline of n morsels, numbered from 0.
+func numberedMorsels(fields []*tipb.FieldType, n int, open func(w *Worker, number int) (Operator, error)) *Morsels {
+	m := morsel{open: func(w *Worker) (Operator, error) { return open(w, w.morsel) }}
+	return &Morsels{fields: fields, at: func(number int) (morsel, bool) { return m, number < n }}
+}
+
+// ScanMorsels returns a pipeline of n Scans for the request that has the slot. It calls ended once no worker runs.
+func ScanMorsels(
+	fields []*tipb.FieldType, slot *scheduler.Slot, n int, open func(*Worker, int) (Operator, error), ended func(),
+) *Morsels {
+	m := numberedMorsels(fields, n, open)
+	m.scans, m.slot, m.ended = true, slot, ended
+	return m
+}
+
+// Run runs the pipeline. It passes the given columns of the rows to use in any order, in dense batches that use owns.
+func (m *Morsels) Run(ctx context.Context, env *Env, columns []uint32, use func(Batch) error) error {
+	m.anyOrder, m.dense, m.columns = true, true, append([]uint32{}, columns...)
+	team := newWorkerTeam(ctx, m, env)
+	return errors.Join(eachBatch(ctx, team.next, use), team.close())
+}
 
 // AsMorsels returns the pipeline that Next has returned as err, or nil.
 func AsMorsels(err error) *Morsels {
@@ -129,9 +161,7 @@ func (s *batchSource) morsels(in Operator) *Morsels {
 type Lasting interface{ Lasting() bool }
 
 // IsLasting reports whether the last batch of op stays valid.
-func IsLasting(op Operator) bool { return hasStableBatches(op) }
-
-func hasStableBatches(op Operator) bool {
+func IsLasting(op Operator) bool {
 	l, ok := op.(Lasting)
 	return ok && l.Lasting()
 }
@@ -139,7 +169,7 @@ func hasStableBatches(op Operator) bool {
 // retain returns a batch with the rows of b, the last batch of op, that stays valid.
 func retain(b Batch, op Operator) Batch {
 	b.Cols = slices.Clone(b.Cols)
-	if hasStableBatches(op) {
+	if IsLasting(op) {
 		b.Sel = slices.Clone(b.Sel)
 		return b
 	}
@@ -149,6 +179,14 @@ func retain(b Batch, op Operator) Batch {
 		}
 	}
 	return column.Compact(b)
+}
+
+// retainDense is retain for a consumer that needs a dense batch.
+func retainDense(b Batch, op Operator) Batch {
+	if b = retain(b, op); b.Sel != nil {
+		return column.Compact(b)
+	}
+	return b
 }
 
 // parallelOutput is the part of an operator that returns a pipeline's rows: as Morsels if the consumer accepts them, and otherwise
@@ -203,7 +241,7 @@ func ReadInParallel(op Operator, env *Env) ParallelReader {
 func (r *ParallelReader) AcceptMorsels() { r.out.accepted = true }
 
 // Lasting implements Lasting.
-func (r *ParallelReader) Lasting() bool { return r.out.team != nil || hasStableBatches(r.Operator) }
+func (r *ParallelReader) Lasting() bool { return r.out.team != nil || IsLasting(r.Operator) }
 
 // Next implements Operator.
 func (r *ParallelReader) Next(ctx context.Context) (Batch, error) {
@@ -235,12 +273,7 @@ func MorselsOf(fields []*tipb.FieldType, batches []Batch, env *Env) *Morsels {
 	if rows < parallelThreshold(env.Expr) || !env.runsPipelines(optimization.ParallelJoin) {
 		return nil
 	}
-	return &Morsels{fields: fields, next: func(context.Context) (morsel, error) {
-		if len(batches) == 0 {
-			return morsel{}, io.EOF
-		}
-		first := batches[0]
-		batches = batches[1:]
-		return morsel{open: func(*Worker) (Operator, error) { return NewValues(fields, first), nil }}, nil
-	}}
+	return numberedMorsels(fields, len(batches), func(_ *Worker, i int) (Operator, error) {
+		return NewValues(fields, batches[i]), nil
+	})
 }

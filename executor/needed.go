@@ -92,7 +92,7 @@ func (n neededColumns) below(e *tipb.Executor) neededColumns {
 	none := neededColumns{some: true}
 	switch {
 	case e.Selection != nil && e.Tp == tipb.ExecType_TypeSelection:
-		if GroupsBelow(e) != e {
+		if len(e.Selection.RpnConditions) > 0 {
 			return neededColumns{}
 		}
 		return n.with(e.Selection.Conditions)

@@ -123,8 +123,12 @@ type observed struct {
 	sum   *Summary
 }
 
-func (o *observed) Next(ctx context.Context) (b Batch, err error) {
-	o.measure(func() { b, err = o.Operator.Next(ctx) })
+func (o *observed) Next(ctx context.Context) (Batch, error) {
+	return o.observe(ctx, o.Operator.Next)
+}
+
+func (o *observed) observe(ctx context.Context, next func(context.Context) (Batch, error)) (b Batch, err error) {
+	o.measure(func() { b, err = next(ctx) })
 	if m := AsMorsels(err); m != nil {
 		m.Then(o.inWorker)
 	} else if !errors.Is(err, errMorselEnd) {
@@ -161,12 +165,8 @@ type observedScan struct {
 	scan Scan
 }
 
-func (o *observedScan) NextRows(ctx context.Context) (b Batch, err error) {
-	o.measure(func() { b, err = o.scan.NextRows(ctx) })
-	if !errors.Is(err, errMorselEnd) {
-		o.count(b)
-	}
-	return b, err
+func (o *observedScan) NextRows(ctx context.Context) (Batch, error) {
+	return o.observe(ctx, o.scan.NextRows)
 }
 
 func (o *observedScan) Load(col int, sel []int32) (err error) {

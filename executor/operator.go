@@ -67,10 +67,11 @@ type Env struct {
 	Parallel scheduler.Query
 	// Slot, if not nil, is that of the goroutine that runs the operators. They release it while they wait for other requests.
 	Slot *scheduler.Slot
-	// Sequential forbids parallel pipelines, which read their input ahead. Loops over rows in memory may still use Parallel.
+	// Sequential forbids operators to read their input ahead for a parallel pipeline. They still join one that a leaf has started, and
+	// loops over rows in memory may use Parallel.
 	Sequential bool
-	// ScanWorker, if not nil, lets a partial aggregation share its groups with the other workers of its scan.
-	ScanWorker ScanWorker
+	// Progress may be nil.
+	Progress ScanProgress
 	// Withhold, if not nil, is told when an operator begins (1) and ceases (-1) to hold back rows of its last input batch. Meanwhile
 	// the output does not cover all that the scan has read.
 	Withhold func(delta int32)
@@ -137,10 +138,11 @@ func (e *Env) workersWithin(bytes int64) scheduler.Query {
 	return e.Parallel.AtMost(int(max(min(e.Memory.Share(1, math.MaxInt64)/bytes, math.MaxInt32), 2)))
 }
 
-// runsPipelines reports whether the operator of a parallel fast path may start a parallel pipeline.
-func (e *Env) runsPipelines(id optimization.ID) bool {
-	return !e.Sequential && e.workersFor(id).Width() > 1
-}
+// hasWorkers reports whether the operator of a parallel fast path may join a parallel pipeline.
+func (e *Env) hasWorkers(id optimization.ID) bool { return e.workersFor(id).Width() > 1 }
+
+// runsPipelines reports whether it may also start one.
+func (e *Env) runsPipelines(id optimization.ID) bool { return !e.Sequential && e.hasWorkers(id) }
 
 // lazyScan returns op as a scan whose columns are decoded on demand, if it is one and late materialization is enabled.
 func (e *Env) lazyScan(op Operator) (Scan, bool) {
@@ -148,10 +150,27 @@ func (e *Env) lazyScan(op Operator) (Scan, bool) {
 	return scan, ok && e.Expr.Enabled(optimization.LateMaterialization)
 }
 
+// readLazily has exprs load their columns from in, and returns that, if it is a lazyScan. Otherwise it allows encoded columns.
+func readLazily(in Operator, exprs []expr.Expr, env *Env) Scan {
+	scan, ok := env.lazyScan(in)
+	if !ok {
+		AllowEncoded(in)
+		return nil
+	}
+	for _, x := range exprs {
+		x.LoadFrom(scan)
+	}
+	return scan
+}
+
 // EachBatch calls f with each remaining batch of op, until one of them fails. It does not close op.
 func EachBatch(ctx context.Context, op Operator, f func(Batch) error) error {
+	return eachBatch(ctx, op.Next, f)
+}
+
+func eachBatch(ctx context.Context, next func(context.Context) (Batch, error), f func(Batch) error) error {
 	for {
-		b, err := op.Next(ctx)
+		b, err := next(ctx)
 		if errors.Is(err, io.EOF) {
 			return nil
 		}

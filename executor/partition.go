@@ -73,10 +73,9 @@ func (p *partitionLimit) choose(b Batch) error {
 
 // newPartitionTopN gives the first rows of each partition in its order: a sort by partition and order, and a limit.
 func newPartitionTopN(t *tipb.TopN, in Operator, env *Env) (Operator, error) {
-	s, err := newSorted(slices.Concat(t.PartitionBy, t.OrderBy), in, env)
+	s, err := NewRanked(slices.Concat(t.PartitionBy, t.OrderBy), len(t.PartitionBy), t.Limit, false, in, env)
 	if err != nil {
 		return nil, err
 	}
-	s.expectFirst(len(t.PartitionBy), t.Limit, false)
-	return newPartitionLimit(t.PartitionBy, t.Limit, sortOp{s}, env)
+	return newPartitionLimit(t.PartitionBy, t.Limit, s, env)
 }

@@ -3,12 +3,10 @@ package executor
 import (
 	"context"
 	"errors"
-	"io"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/spill"
 )
@@ -24,7 +22,7 @@ const (
 type partitions struct {
 	hasher *agg.Hasher
 	shift  int // where the bits of the hash are that choose the file
-	frame  int64
+	frame  int
 	hashes []uint64
 	rows   [fanOut][]int32
 	files  [fanOut]partition
@@ -32,22 +30,7 @@ type partitions struct {
 
 type partition struct {
 	*spill.Writer
-	stage []*column.Builder
-}
-
-// bytes is the memory of the stage, filled the part of it that is in use.
-func (p *partition) bytes() (n int64) {
-	for _, b := range p.stage {
-		n += b.Bytes()
-	}
-	return n
-}
-
-func (p *partition) filled() (n int64) {
-	for _, b := range p.stage {
-		n += int64(8*b.Len() + len(b.Data))
-	}
-	return n
+	stage rowStage
 }
 
 // newPartitions splits rows of the given types that have been split depth times before.
@@ -56,13 +39,9 @@ func newPartitions(a *account, types, keys []*tipb.FieldType, depth int) (*parti
 	if err != nil {
 		return nil, err
 	}
-	p := &partitions{hasher: hasher, shift: 64 - splitBits*(depth+1), frame: a.memory.Share(8*fanOut, frameBytes/4)}
+	p := &partitions{hasher: hasher, shift: 64 - splitBits*(depth+1), frame: int(a.memory.Share(8*fanOut, frameBytes/4))}
 	for i := range p.files {
-		f := &p.files[i]
-		f.Writer = a.dir.NewWriter(types)
-		for _, ft := range types {
-			f.stage = append(f.stage, column.NewBuilder(ft, 0))
-		}
+		p.files[i] = partition{a.dir.NewWriter(types), newRowStage(types)}
 	}
 	return p, nil
 }
@@ -74,7 +53,7 @@ func (p *partitions) bytes() int64 {
 	}
 	n := int64(0)
 	for i := range p.files {
-		n += p.files[i].bytes()
+		n += p.files[i].stage.bytes()
 	}
 	return n
 }
@@ -90,36 +69,11 @@ func (p *partitions) add(b Batch, keys []arrow.Array) error {
 		p.rows[at] = append(p.rows[at], int32(b.Row(i)))
 	}
 	for i, rows := range p.rows {
-		if err := p.put(i, b.Cols, rows); err != nil {
+		if err := p.files[i].stage.add(b, rows, p.frame, p.files[i].Write); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func (p *partitions) put(i int, cols []arrow.Array, rows []int32) error {
-	if len(rows) == 0 {
-		return nil
-	}
-	f := &p.files[i]
-	for c, b := range f.stage {
-		if err := appendBounded(b, cols[c], rows); err != nil {
-			return err
-		}
-	}
-	if f.stage[0].Len() >= column.BatchSize || f.filled() >= p.frame {
-		return p.flush(i)
-	}
-	return nil
-}
-
-func (p *partitions) flush(i int) error {
-	f := &p.files[i]
-	err := f.Write(Batch{Cols: arrays(f.stage), Rows: f.stage[0].Len()})
-	for _, b := range f.stage {
-		b.Reset()
-	}
-	return err
 }
 
 // finish returns the files that have rows. The caller removes them, after an error too.
@@ -138,7 +92,7 @@ func (p *partitions) finish() ([]*spill.Run, error) {
 func (p *partitions) finishAll() ([]*spill.Run, error) {
 	runs := make([]*spill.Run, fanOut)
 	for i := range p.files {
-		err := p.flush(i)
+		err := p.files[i].stage.flush(p.files[i].Write)
 		if err == nil {
 			runs[i], err = p.files[i].Finish()
 		}
@@ -173,6 +127,7 @@ func newRunSource(fields []*tipb.FieldType, run *spill.Run) (*runSource, error) 
 }
 
 func (s *runSource) Fields() []*tipb.FieldType { return s.fields }
+func (s *runSource) Lasting() bool             { return true }
 
 func (s *runSource) Next(ctx context.Context) (Batch, error) {
 	if err := checkpoint(ctx); err != nil {
@@ -183,21 +138,9 @@ func (s *runSource) Next(ctx context.Context) (Batch, error) {
 
 // readRun gives the batches of a run to use.
 func readRun(ctx context.Context, run *spill.Run, use func(Batch) error) error {
-	in, err := run.Open()
+	in, err := newRunSource(nil, run)
 	if err != nil {
 		return err
 	}
-	for err == nil {
-		var b Batch
-		if err = checkpoint(ctx); err != nil {
-			break
-		}
-		if b, err = in.Next(); err == nil {
-			err = use(b)
-		}
-	}
-	if err == io.EOF {
-		err = nil
-	}
-	return errors.Join(err, in.Close())
+	return errors.Join(EachBatch(ctx, in, use), in.Close())
 }

@@ -3,9 +3,9 @@ package executor
 import (
 	"math"
 	"slices"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
@@ -18,11 +18,11 @@ import (
 //	Selection[rank <= N](Window(Sort(x)))  =>  Selection[rank <= N](Window(Sort(rows of x within the threshold)))
 //
 // Precondition: N is between 1 and partitionThresholdLimitMax, and there is an ORDER BY column. It keeps the N smallest sort-key
-// prefixes of each partition. A row whose prefix exceeds all of them has at least N rows before it, and is dropped.
+// prefixes of each partition. A row whose prefix exceeds all of them has at least N rows before it, and is dropped. Each worker has
+// its own thresholds.
 type partitionThreshold struct {
+	rankLimit
 	x          *expr.Context
-	limit      int
-	distinct   bool // equal prefixes count once, for DENSE_RANK
 	groups     *agg.Grouper
 	dense      *compactor
 	keys       []arrow.Array
@@ -34,6 +34,16 @@ type partitionThreshold struct {
 	offered    int      // all rows
 	seen       int      // those that were not passed unexamined, see pauses
 	kept       int      // rows among seen that passed
+	abandoned  bool     // it has dropped too few rows to be worthwhile
+	charged    int64    // its part of size
+}
+
+// rankLimit describes the rows that are wanted of each partition. The zero value wants all.
+type rankLimit struct {
+	columns  int // the number of sort columns that are those of the partition
+	limit    int
+	distinct bool          // equal prefixes count once, for DENSE_RANK
+	size     *atomic.Int64 // the memory of the thresholds of all workers
 }
 
 const (
@@ -50,29 +60,26 @@ const (
 	rowsPerLimitMin  = 4
 )
 
-// newPartitionThreshold returns nil if the precondition does not hold or the partition keys cannot be hashed.
-func newPartitionThreshold(x *expr.Context, keys []*tipb.FieldType, orders int, limit uint64, distinct bool) *partitionThreshold {
-	if limit == 0 || limit > partitionThresholdLimitMax || orders == 0 {
-		return nil
+// threshold returns the partitionThreshold of a reader, or nil if all rows are wanted.
+func (l rankLimit) threshold(r *sortReader) (p *partitionThreshold, err error) {
+	if l.limit == 0 {
+		return nil, nil
 	}
-	p := &partitionThreshold{x: x, limit: int(limit), distinct: distinct, keys: make([]arrow.Array, len(keys)), rows: []int32{}}
-	p.sampleRows = expr.Threshold(x, partitionThresholdSample, 8*loweredBatchRows)
-	if len(keys) > 0 {
-		groups, err := agg.NewGrouperFor(keys, x)
-		if err != nil { // some sortable types cannot be keys of a hash table
-			return nil
-		}
-		p.groups, p.dense = groups, newCompactor(keys)
+	p = &partitionThreshold{rankLimit: l, x: r.x, keys: make([]arrow.Array, l.columns), rows: []int32{}}
+	p.sampleRows = expr.Threshold(r.x, partitionThresholdSample, 8*loweredBatchRows)
+	if types := elementsAt(r.types, r.places[:l.columns]); len(types) > 0 {
+		p.dense = newCompactor(types)
+		p.groups, err = agg.NewGrouperFor(types, r.x)
 	}
-	return p
+	return p, err
 }
 
-// filter selects the rows of b that may be within the limit. keys are the partition columns, and values is the first ORDER BY
-// column. It reports false once the threshold drops too few rows to be worthwhile.
-func (p *partitionThreshold) filter(b Batch, keys []arrow.Array, spec *sortSpec, values arrow.Array) ([]int32, bool) {
-	if p.offered += b.Len(); p.pauses() {
-		return b.Sel, true
+// filter selects the rows of b that may be within the limit. keys are the sort columns.
+func (p *partitionThreshold) filter(b Batch, specs []sortSpec, keys []arrow.Array) []int32 {
+	if p.offered += b.Len(); p.abandoned || p.pauses() {
+		return b.Sel
 	}
+	spec, values := &specs[p.columns], keys[p.columns]
 	p.assignPartitions(b, keys)
 	p.prefixes = slices.Grow(p.prefixes[:0], values.Len())[:values.Len()]
 	clear(p.prefixes)
@@ -93,10 +100,18 @@ func (p *partitionThreshold) filter(b Batch, keys []arrow.Array, spec *sortSpec,
 		}
 	}
 	p.seen, p.kept = p.seen+b.Len(), p.kept+len(p.rows)
-	if len(p.least) > expr.Threshold(p.x, partitionThresholdPrefixesMax, 128) {
-		return p.rows, 2*p.kept < p.seen
+	p.abandoned = p.seen >= p.sampleRows && 10*p.kept >= 9*p.seen ||
+		len(p.least) > expr.Threshold(p.x, partitionThresholdPrefixesMax, 128) && 2*p.kept >= p.seen
+	if p.abandoned {
+		p.least, p.groups = nil, nil
 	}
-	return p.rows, p.seen < p.sampleRows || 10*p.kept < 9*p.seen
+	size := int64(8 * cap(p.least))
+	if p.groups != nil {
+		size += p.groups.Bytes()
+	}
+	p.size.Add(size - p.charged)
+	p.charged = size
+	return p.rows
 }
 
 // pauses reports whether there are many partitions, which are still too small on average. Skipping rows only loosens the threshold.
@@ -133,15 +148,4 @@ func (p *partitionThreshold) admits(least []uint64, prefix uint64) bool {
 		least[at] = prefix
 	}
 	return true
-}
-
-func (p *partitionThreshold) bytes() int64 {
-	if p == nil {
-		return 0
-	}
-	n := int64(8 * cap(p.least))
-	if p.groups != nil {
-		n += p.groups.Bytes()
-	}
-	return n
 }

@@ -85,7 +85,7 @@ func TestThresholdPausesForSmallPartitions(t *testing.T) {
 			require.True(t, strings.HasSuffix(row, fmt.Sprint(least[i])), row)
 		}
 		s := undecorated(undecorated(op).(*partitionLimit).Operator).(sortOp)
-		require.Less(t, s.bar.seen, s.bar.offered)
+		require.Less(t, s.reader.ranks.seen, s.reader.ranks.offered)
 		require.Equal(t, size == 20, 2*s.collected() < size*partitions, s.collected())
 		require.NoError(t, op.Close())
 	}

@@ -21,24 +21,29 @@ type selection struct {
 }
 
 func newSelection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
-	if s, err := newHavingFilter(e.Selection, inputs[0], env); s != nil || err != nil {
-		return s, err
+	if len(e.Selection.RpnConditions) > 0 {
+		return inputs[0], pushHaving(e.Selection, inputs[0], env)
 	}
 	filter, err := expr.NewFilter(e.Selection.Conditions, inputs[0].Fields(), env.Expr)
 	if err != nil {
 		return nil, err
 	}
 	if scan, ok := env.lazyScan(inputs[0]); ok {
-		return &scanSelection{Scan: scan, filter: filter}, nil
+		return &scanSelection{Scan: scan, filter: filter, desc: e}, nil
 	}
 	return &selection{Operator: inputs[0], filter: filter, desc: e}, nil
 }
 
-func (s *selection) Lasting() bool { return hasStableBatches(s.Operator) }
+func (s *selection) Lasting() bool { return IsLasting(s.Operator) }
 
-func (s *selection) AcceptMorsels() {
-	if !anySerialExpr(s.desc.Selection.Conditions) {
-		AcceptMorsels(s.Operator)
+func (s *selection) AcceptMorsels()     { acceptUnlessSerial(s.Operator, s.desc.Selection.Conditions) }
+func (s *scanSelection) AcceptMorsels() { acceptUnlessSerial(s.Scan, s.desc.Selection.Conditions) }
+func (p *projection) AcceptMorsels()    { acceptUnlessSerial(p.in, p.desc.Projection.Exprs) }
+
+// acceptUnlessSerial is AcceptMorsels for the input of a streaming operator that evaluates exprs.
+func acceptUnlessSerial(in Operator, exprs []*tipb.Expr) {
+	if !anySerialExpr(exprs) {
+		AcceptMorsels(in)
 	}
 }
 
@@ -70,23 +75,18 @@ func (s *selection) Next(ctx context.Context) (Batch, error) {
 type scanSelection struct {
 	Scan
 	filter *expr.Filter
+	desc   *tipb.Executor
 	usage  optimization.Usage
 }
 
-func (s *scanSelection) Next(ctx context.Context) (Batch, error) {
-	b, err := s.NextRows(ctx)
-	if err != nil {
-		return Batch{}, err
-	}
-	return b, loadMissing(s.Scan, b)
-}
+func (s *scanSelection) Next(ctx context.Context) (Batch, error) { return NextLoaded(ctx, s) }
 
 // NextRows implements Scan; the conditions' columns are there already.
 func (s *scanSelection) NextRows(ctx context.Context) (Batch, error) {
 	for {
 		b, err := s.Scan.NextRows(ctx)
 		if err != nil {
-			return Batch{}, err
+			return Batch{}, withCopy(err, s.desc, newSelection)
 		}
 		if b.Sel, err = s.filter.ApplyLoading(b, s.Scan); err != nil {
 			return Batch{}, err
@@ -136,13 +136,6 @@ func newProjection(e *tipb.Executor, inputs []Operator, env *Env) (Operator, err
 
 func (p *projection) Fields() []*tipb.FieldType { return p.fields }
 func (p *projection) Close() error              { return p.in.Close() }
-
-// AcceptMorsels is refused for long strings too, whose intermediate results are not charged.
-func (p *projection) AcceptMorsels() {
-	if exprs := p.desc.Projection.Exprs; !anySerialExpr(exprs) && len(wideColumns(exprs)) == 0 {
-		AcceptMorsels(p.in)
-	}
-}
 
 func (p *projection) Next(ctx context.Context) (Batch, error) {
 	b, err := p.in.Next(ctx)
@@ -256,7 +249,7 @@ func NewUnion(types []*tipb.FieldType, children ...Operator) Operator {
 func (u *union) Fields() []*tipb.FieldType { return u.types }
 func (u *union) Close() error              { return closeAll(u.children) }
 
-func (u *union) Lasting() bool { return u.at < len(u.children) && hasStableBatches(u.children[u.at]) }
+func (u *union) Lasting() bool { return u.at < len(u.children) && IsLasting(u.children[u.at]) }
 
 func (u *union) AcceptMorsels() {
 	for _, child := range u.children {

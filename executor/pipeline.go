@@ -232,6 +232,9 @@ type Pipeline struct {
 // Discard keeps Close from returning the operators to the pool.
 func (p *Pipeline) Discard() { p.state.singleUse.Store(true) }
 
+// AcceptMorsels is called by the function of that name.
+func (p *Pipeline) AcceptMorsels() { AcceptMorsels(p.state.root) }
+
 // Fields implements Operator.
 func (p *Pipeline) Fields() []*tipb.FieldType { return p.fields }
 
@@ -320,7 +323,9 @@ type pipelineScan struct{ *pipelineInput }
 
 func (in pipelineScan) NextRows(ctx context.Context) (Batch, error) {
 	b, err := in.scan.NextRows(ctx)
-	in.rows, in.last = in.rows+b.Rows, b.Cols
+	if in.rows, in.last = in.rows+b.Rows, b.Cols; AsMorsels(err) != nil {
+		in.rows += PipelineRowsMax + 1
+	}
 	return b, err
 }
 
@@ -340,4 +345,5 @@ func (in pipelineScan) measure(col int, err error) error {
 	return err
 }
 
+func (in pipelineScan) AcceptMorsels()            { AcceptMorsels(in.scan) }
 func (in pipelineScan) Top(col int, top *TopRows) { TellTop(in.scan, col, top) }

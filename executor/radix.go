@@ -119,7 +119,7 @@ func (r *radixReader) each(chunks []*radixChunk, part radixRange, use func(Batch
 }
 
 // elementsAt returns the elements at the given indexes.
-func elementsAt[T any](list []T, indexes []int) []T {
+func elementsAt[T any, I int | uint32](list []T, indexes []I) []T {
 	out := make([]T, len(indexes))
 	for i, at := range indexes {
 		out[i] = list[at]

@@ -1,9 +1,6 @@
 package executor
 
 import (
-	"errors"
-	"io"
-
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -19,12 +16,9 @@ const (
 //
 // Append all batches, call Finish, then read them with Next. Close releases memory and file at any time.
 type RowBuffer struct {
-	types  []*tipb.FieldType
-	kept   []Batch // dense; empty once there is a file
-	bytes  int64   // of kept
-	writer *spill.Writer
-	run    *spill.Run
-	reader *spill.Reader
+	types      []*tipb.FieldType
+	batchQueue       // has no batches in memory once there is a file
+	bytes      int64 // of these
 	account
 }
 
@@ -77,47 +71,18 @@ func (r *RowBuffer) spill() error {
 }
 
 // Finish ends the result. From here on the rows are safe to be read, but for a failing disk.
-func (r *RowBuffer) Finish() (err error) {
-	if r.writer == nil {
-		return nil
-	}
-	if r.run, err = r.writer.Finish(); err != nil {
+func (r *RowBuffer) Finish() error {
+	if err := r.finish(); err != nil || r.run == nil {
 		return err
 	}
-	if err := r.set(r.run.FrameBytes()); err != nil {
-		return err
-	}
-	r.reader, err = r.run.Open()
-	return err
+	return r.set(r.run.FrameBytes())
 }
 
 // Next returns the next batch, which is dense and the caller's; io.EOF ends.
-func (r *RowBuffer) Next() (Batch, error) {
-	if r.reader != nil {
-		return r.reader.Next()
-	}
-	if len(r.kept) == 0 {
-		return Batch{}, io.EOF
-	}
-	b := r.kept[0]
-	r.kept = r.kept[1:]
-	return b, nil
-}
+func (r *RowBuffer) Next() (Batch, error) { return r.next() }
 
 // Close releases the memory and removes the file. Further calls do nothing.
 func (r *RowBuffer) Close() error {
 	r.account.close()
-	r.kept = nil
-	var errs []error
-	if r.writer != nil {
-		errs = append(errs, r.writer.Abort())
-	}
-	if r.reader != nil {
-		errs = append(errs, r.reader.Close())
-	}
-	if r.run != nil {
-		errs = append(errs, r.run.Remove())
-	}
-	r.writer, r.reader, r.run = nil, nil, nil
-	return errors.Join(errs...)
+	return r.clear()
 }

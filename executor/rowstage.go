@@ -6,8 +6,8 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// rowStage collects rows into full batches before they are sent to another process. It has one builder for each column, and at
-// least one.
+// rowStage collects rows into full batches before they go to a file or to another process. It has one builder for each column,
+// and at least one.
 type rowStage []*column.Builder
 
 // stageBytes is the size at which a stage is emitted even if it has fewer than column.BatchSize rows.
@@ -20,8 +20,11 @@ func newRowStage(fields []*tipb.FieldType) (s rowStage) {
 	return s
 }
 
-// add copies rows of b. It passes full batches to emit, which takes ownership of them.
-func (s rowStage) add(b Batch, rows []int32, emit func(Batch) error) error {
+// add copies rows of b. It passes batches that are full, or have so many bytes, to emit, which takes ownership of them.
+func (s rowStage) add(b Batch, rows []int32, bytes int, emit func(Batch) error) error {
+	if len(rows) == 0 {
+		return nil
+	}
 	if s[0].Len()+len(rows) > column.BatchSize {
 		if err := s.flush(emit); err != nil {
 			return err
@@ -37,10 +40,17 @@ func (s rowStage) add(b Batch, rows []int32, emit func(Batch) error) error {
 		}
 		size += 8*c.Len() + len(c.Data)
 	}
-	if size >= stageBytes {
+	if size >= bytes {
 		return s.flush(emit)
 	}
 	return nil
+}
+
+func (s rowStage) bytes() (n int64) {
+	for _, b := range s {
+		n += b.Bytes()
+	}
+	return n
 }
 
 // flush passes the buffered rows to emit, if there are any.

@@ -28,7 +28,7 @@ func TestRowStageEmitsAtItsSizeLimit(t *testing.T) {
 	}
 	in := Batch{Rows: len(want), Cols: []arrow.Array{input.Detach()}}
 	for row := range int32(in.Rows) {
-		require.NoError(t, stage.add(in, []int32{row}, emit))
+		require.NoError(t, stage.add(in, []int32{row}, stageBytes, emit))
 	}
 	require.NoError(t, stage.flush(emit))
 

@@ -62,16 +62,13 @@ func (j *hashJoin) pushRuntimeFilters() {
 // KeySet summarizes one key column of a join's build side: integers, decimals of up to 18 digits, or times. It holds all values if
 // there are few, and otherwise the minimum and the maximum.
 type KeySet struct {
-	values  []uint64 // ascending; signed values are mapped by orderedUint64
+	values  []uint64 // ascending; signed values are mapped by signedWord
 	isRange bool     // values holds only the minimum and the maximum
 }
 
 // keySetMax is the maximum number of values in a KeySet. It is tested against blocks of thousands of rows, and a larger set would
 // exclude few of them.
 const keySetMax = 1 << 14
-
-// orderedUint64 maps a signed integer to an unsigned one, preserving order.
-func orderedUint64(v int64) uint64 { return uint64(v) ^ 1<<63 }
 
 // newKeySet returns the set of a column without NULLs. It returns nil if the column is empty or has an unsupported type.
 func newKeySet(ctx context.Context, q scheduler.Query, x *expr.Context, a arrow.Array) (*KeySet, error) {
@@ -90,7 +87,7 @@ func newKeySet(ctx context.Context, q scheduler.Query, x *expr.Context, a arrow.
 	set.values = slices.Clone(words)
 	if _, signed := a.(*array.Int64); signed {
 		for i, w := range words {
-			set.values[i] = orderedUint64(int64(w))
+			set.values[i] = signedWord(int64(w))
 		}
 	}
 	if slices.Sort(set.values); !set.isRange {
@@ -101,7 +98,7 @@ func newKeySet(ctx context.Context, q scheduler.Query, x *expr.Context, a arrow.
 
 // MeetsInt64 reports whether a set of signed keys may contain a key in [low, high].
 func (k *KeySet) MeetsInt64(low, high int64) bool {
-	return k.MeetsUint64(orderedUint64(low), orderedUint64(high))
+	return k.MeetsUint64(signedWord(low), signedWord(high))
 }
 
 // MeetsUint64 is MeetsInt64 for unsigned numbers.

@@ -187,18 +187,7 @@ var scanned = sync.Pool{New: func() any { return new(kvbatch.Pairs) }}
 func (s *scan) Resume() { s.drained = false }
 
 // Next implements Operator.
-func (s *scan) Next(ctx context.Context) (Batch, error) {
-	b, err := s.NextRows(ctx)
-	if err != nil {
-		return Batch{}, err
-	}
-	for i := range s.cols {
-		if err := s.Load(i, nil); err != nil {
-			return Batch{}, err
-		}
-	}
-	return b, nil
-}
+func (s *scan) Next(ctx context.Context) (Batch, error) { return NextLoaded(ctx, s) }
 
 // NextRows implements Scan.
 func (s *scan) NextRows(ctx context.Context) (Batch, error) {

@@ -29,27 +29,30 @@ type sorted struct {
 	in     Operator
 	items  []*tipb.ByItem
 	reader *sortReader
-	specs  []sortSpec
-	limit  int        // how many of the first rows are wanted
-	rows   *collector // all rows of a small input, or the last ones of a large one
+	sortLayout
+	limit int        // how many of the first rows are wanted
+	rows  *collector // all rows of a small input, or the last ones of a large one
 
-	env     *Env
-	x       *expr.Context
-	usage   optimization.Usage
-	input   orderedInput
-	large   rangeSort           // the other rows
-	keys    int                 // of specs: those of the partition that bar is about
-	bar     *partitionThreshold // nil: all rows are wanted
-	order   []int32             // the sorted rows of a small input that have not been copied
-	batches []Batch             // sorted rows that have not been returned
-	ranges  parallelOutput
-	next    int // the number of returned rows
-	ready   bool
-	runs    []*spill.Run
-	marks   []frameMark // of the runs, for a TopN
-	merge   *merger     // of the runs
-	workers scheduler.Query
-	count   *atomic.Uint64 // see Env.Sorted; nil after Close
+	env        *Env
+	usage      optimization.Usage
+	input      orderedInput
+	large      rangeSort // the other rows
+	ranks      rankLimit
+	ranksBytes atomic.Int64
+	order      []int32      // the sorted rows of a small input that have not been copied
+	batches    []Batch      // sorted rows that have not been returned
+	ranges     *rangeSorter // of large or merge; nil for a small input
+	out        parallelOutput
+	// total is the number of rows that were collected, and next that of the returned ones.
+	total, next int
+	ready       bool
+	runs        []*spill.Run
+	frameRows   int         // the rows in a batch of a run
+	marks       []frameMark // of the runs, for a TopN
+	merge       *merger     // of the runs
+	sources     []Operator  // that it reads
+	workers     scheduler.Query
+	count       *atomic.Uint64 // see Env.Sorted; nil after Close
 	account
 }
 
@@ -58,7 +61,7 @@ func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &sorted{in: in, items: items, reader: r, specs: r.specs, rows: newCollector(r.types, nil, nil), limit: math.MaxInt}
+	s := &sorted{in: in, items: items, reader: r, rows: newCollector(r.types, nil, nil), limit: math.MaxInt}
 	s.rows.places = r.places // the reader computes the keys
 	return s, s.reset(env)
 }
@@ -67,11 +70,12 @@ func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
 func (s *sorted) reset(env *Env) error {
 	r := s.reader
 	s.rows.truncate()
+	layout := sortLayout{x: env.Expr, specs: r.specs, types: r.types, places: r.places}
 	*s = sorted{
-		in: s.in, items: s.items, reader: r, specs: s.specs, rows: s.rows, limit: s.limit,
-		env: env, x: env.Expr, count: env.Sorted, account: newAccount(env), workers: env.workersFor(optimization.ParallelSort),
+		in: s.in, items: s.items, reader: r, sortLayout: layout, rows: s.rows, limit: s.limit,
+		env: env, count: env.Sorted, account: newAccount(env), workers: env.workersFor(optimization.ParallelSort),
 		input: orderedInput{env: env, id: optimization.ParallelSort, in: s.in, local: r, costly: r.computesKeys()},
-		large: rangeSort{x: env.Expr, specs: s.specs, types: r.types, places: r.places},
+		large: rangeSort{sortLayout: layout},
 	}
 	r.usage = 0
 	return nil
@@ -84,16 +88,13 @@ func (s *sorted) Close() error {
 		s.count.Add(uint64(s.next))
 		s.count = nil
 	}
-	err := errors.Join(s.input.team.close(), s.ranges.close(), s.in.Close())
+	err := errors.Join(s.input.team.close(), s.out.close(), s.in.Close(), closeAll(s.sources))
 	s.account.close()
-	if s.merge != nil {
-		err = errors.Join(err, s.merge.close())
-	}
 	return errors.Join(err, removeRuns(s.runs))
 }
 
 // AcceptMorsels is called by the function of that name.
-func (s *sorted) AcceptMorsels() { s.ranges.accepted = true }
+func (s *sorted) AcceptMorsels() { s.out.accepted = true }
 
 // keptRowsMin is the number of rows from which a lasting batch is kept instead of copied.
 const keptRowsMin = 256
@@ -111,7 +112,7 @@ func (s *sorted) take(ctx context.Context, b Batch, lasting bool) error {
 			return err
 		}
 	}
-	if keep {
+	if s.total += b.Len(); keep {
 		s.large.add(Batch{Cols: slices.Clone(b.Cols), Rows: b.Rows}, column.Size(b))
 	} else if err := s.rows.add(b, b.Sel); err != nil {
 		return err
@@ -135,7 +136,7 @@ func (s *sorted) collected() int { return s.large.rows + s.rows.rows }
 
 // size is the memory to hold the rows and to sort them. The keys of strings take as much as those of one column.
 func (s *sorted) size() int64 {
-	held := s.rows.bytes() + s.bar.bytes()
+	held := s.rows.bytes() + s.ranksBytes.Load()
 	if s.large.rows > 0 {
 		return held + s.large.bytes + int64(2*s.collected()) + int64(s.rangesPerRound())*s.large.rangeBytes()
 	}
@@ -149,6 +150,9 @@ func (s *sorted) size() int64 {
 // rangesPerRound returns how many ranges are sorted before their rows are returned: several for each worker, if memory permits.
 func (s *sorted) rangesPerRound() int {
 	const rangesPerWorker = 4
+	if s.merge != nil { // a range is about a frame
+		return s.fileWorkers().Width()
+	}
 	most := min(int64(rangesPerWorker*s.workers.Width()), int64(s.large.rangeCount()))
 	return int(max(min(s.memory.Share(16, math.MaxInt64)/s.large.rangeBytes(), most), 1))
 }
@@ -159,6 +163,7 @@ func (s *sorted) roundWorkers() scheduler.Query { return s.workers.AtMost(s.rang
 // sort prepares the collected rows for nextSorted.
 func (s *sorted) sort(ctx context.Context) error {
 	if s.large.rows > 0 {
+		s.ranges = &rangeSorter{sortLayout: s.sortLayout, next: s.large.nextRange}
 		_, err := s.split(ctx)
 		return err
 	}
@@ -177,8 +182,8 @@ func (s *sorted) split(ctx context.Context) (bound []arrow.Array, err error) {
 
 // nextSorted returns copies of the next rows up to the limit, or none at the end. A small input yields at most count batches.
 func (s *sorted) nextSorted(ctx context.Context, count int, shape batchShape) (batches []Batch, err error) {
-	if s.large.rows > 0 {
-		return s.large.sortNext(ctx, s.rangesPerRound(), s.roundWorkers(), shape)
+	if s.ranges != nil {
+		return s.ranges.sortNext(ctx, s.rangesPerRound(), s.roundWorkers(), shape)
 	}
 	for len(s.order) > 0 && len(batches) < count {
 		n := min(shape.rows, len(s.order))
@@ -202,12 +207,10 @@ func (s *sorted) finish(ctx context.Context) (err error) {
 	if err = s.spill(ctx); err != nil {
 		return err
 	}
-	s.runs, err = mergeDown(ctx, s.runs, s.layout(), s.fanIn())
-	if err != nil {
+	if err := s.mergeDown(ctx); err != nil {
 		return err
 	}
-	s.merge, err = newMerger(s.runs, s.layout())
-	return err
+	return s.startMerge(s.runs)
 }
 
 func rowNumbers(n int) []int32 {
@@ -221,26 +224,25 @@ func rowNumbers(n int) []int32 {
 // output returns the next sorted rows.
 func (s *sorted) output(ctx context.Context) (b Batch, err error) {
 	shape := batchShape{batchRows(s.x), len(s.Fields())}
-	if s.ranges.team == nil && s.large.next < len(s.large.wanted) && s.env.runsPipelines(optimization.ParallelSort) {
-		m := s.large.morsels(s.Fields(), s.roundWorkers().Width(), shape)
-		if err := s.ranges.start(ctx, m, s.env, optimization.ParallelSort); err != nil {
-			s.next = min(s.large.rows, s.limit)
-			return Batch{}, err
+	if s.out.team == nil && s.hasManyRanges() && s.env.runsPipelines(optimization.ParallelSort) && s.roundWorkers().Width() > 1 {
+		m := s.ranges.morsels(s.Fields(), s.roundWorkers().Width(), shape)
+		if s.ranges = nil; s.out.start(ctx, m, s.env, optimization.ParallelSort) != nil {
+			s.next = min(s.total, s.limit)
+			return Batch{}, m
 		}
 	}
-	switch {
-	case s.ranges.team != nil:
-		b, err = s.ranges.next(ctx)
-	case s.merge != nil:
-		if err = checkpoint(ctx); err == nil {
-			b, err = s.merge.nextBatch(min(shape.rows, s.limit-s.next))
-			b.Cols = b.Cols[:min(shape.columns, len(b.Cols))]
-		}
-	default:
+	if s.out.team != nil {
+		b, err = s.out.next(ctx)
+	} else {
 		b, err = s.nextBatch(ctx, shape)
 	}
 	s.next += b.Rows
 	return b, err
+}
+
+// hasManyRanges reports whether the remaining rows are worth a pipeline. The length of merged streams is unknown.
+func (s *sorted) hasManyRanges() bool {
+	return s.ranges != nil && len(s.batches) == 0 && max(s.total, s.next) >= parallelThreshold(s.x)
 }
 
 // nextBatch returns the next rows in memory, without a pipeline.
@@ -250,8 +252,7 @@ func (s *sorted) nextBatch(ctx context.Context, shape batchShape) (b Batch, err 
 			return Batch{}, cmp.Or(err, io.EOF)
 		}
 	}
-	b, s.batches[0], s.batches = s.batches[0], Batch{}, s.batches[1:]
-	return b, nil
+	return popBatch(&s.batches), nil
 }
 
 func batchOfRows(cols []arrow.Array, rows []int32) Batch {
@@ -279,20 +280,20 @@ func NewRanked(items []*tipb.ByItem, keys int, limit uint64, dense bool, in Oper
 	if err != nil {
 		return nil, err
 	}
-	s.expectFirst(keys, limit, dense)
-	return sortOp{s}, nil
+	if s.x.Enabled(optimization.TopNThreshold) && limit <= partitionThresholdLimitMax && keys < len(items) {
+		s.ranks = rankLimit{columns: keys, limit: int(limit), distinct: dense, size: &s.ranksBytes}
+	}
+	s.reader.ranks, err = s.ranks.threshold(s.reader)
+	return sortOp{s}, err
 }
 
-// expectFirst has the sort leave out what it can of the rows beyond a limit in each partition.
-func (s *sorted) expectFirst(keys int, limit uint64, dense bool) {
-	if !s.x.Enabled(optimization.TopNThreshold) {
-		return
+// newReader is the Stage of a sort.
+func (s sortOp) newReader(w *Worker, in Operator) (Operator, error) {
+	r, err := newSortReader(s.items, in, w.Env)
+	if err == nil {
+		r.ranks, err = s.ranks.threshold(r)
 	}
-	types := make([]*tipb.FieldType, keys)
-	for i := range types {
-		types[i] = s.specs[i].ft
-	}
-	s.keys, s.bar = keys, newPartitionThreshold(s.x, types, len(s.specs)-keys, limit, dense)
+	return r, err
 }
 
 func (s sortOp) Next(ctx context.Context) (Batch, error) {
@@ -305,8 +306,8 @@ func (s sortOp) Next(ctx context.Context) (Batch, error) {
 }
 
 func (s sortOp) consume(ctx context.Context) error {
-	if s.env.runsPipelines(optimization.ParallelSort) {
-		s.input.allowWorkers(s.items, func(w *Worker, in Operator) (Operator, error) { return newSortReader(s.items, in, w.Env) })
+	if s.env.hasWorkers(optimization.ParallelSort) {
+		s.input.allowWorkers(s.items, s.newReader)
 	}
 	for {
 		b, lasting, err := s.input.next(ctx)
@@ -316,25 +317,8 @@ func (s sortOp) consume(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		b.Sel = s.wanted(b)
 		if err := s.take(ctx, b, lasting); err != nil {
 			return err
 		}
 	}
-}
-
-// wanted selects the rows of b that may be among those wanted of each partition.
-func (s *sorted) wanted(b Batch) []int32 {
-	if s.bar == nil {
-		return b.Sel
-	}
-	keys := elementsAt(b.Cols, s.reader.places)
-	rows, goOn := s.bar.filter(b, keys[:s.keys], &s.specs[s.keys], keys[s.keys])
-	if rows != nil && len(rows) < b.Len() {
-		s.usage.Record(optimization.TopNThreshold)
-	}
-	if !goOn {
-		s.bar = nil
-	}
-	return rows
 }

@@ -24,7 +24,10 @@ type sortReader struct {
 	types  []*tipb.FieldType // of the result
 	places []int             // of the sort keys in it
 
-	threshold *topNThreshold           // nil: all rows pass
+	x *expr.Context
+	// At most one of the thresholds is set.
+	threshold *topNThreshold
+	ranks     *partitionThreshold
 	showKeys  func(arrow.Array, Batch) // Env.SortKeys
 	usage     optimization.Usage
 
@@ -39,7 +42,7 @@ func newSortReader(items []*tipb.ByItem, in Operator, env *Env) (_ *sortReader, 
 			return nil, &UnsupportedError{What: "ORDER BY without an expression"}
 		}
 	}
-	r := &sortReader{Operator: in, types: slices.Clip(in.Fields()), keys: make([]arrow.Array, len(items))}
+	r := &sortReader{Operator: in, x: env.Expr, types: slices.Clip(in.Fields()), keys: make([]arrow.Array, len(items))}
 	if r.exprs, err = compileAll(exprs, r.types, env); err != nil {
 		return nil, err
 	}
@@ -60,10 +63,11 @@ func (r *sortReader) Lasting() bool { return r.lasting }
 
 func (r *sortReader) computesKeys() bool { return len(r.types) > len(r.Operator.Fields()) }
 
-func (r *sortReader) Next(ctx context.Context) (Batch, error) {
-	b, err := r.nextKeys(ctx)
-	for err == nil && !r.filter(&b) {
-		b, err = r.nextKeys(ctx)
+func (r *sortReader) Next(ctx context.Context) (b Batch, err error) {
+	for b.Len() == 0 && err == nil {
+		if b, err = r.nextKeys(ctx); err == nil {
+			b.Sel, err = r.filter(ctx, b)
+		}
 	}
 	for i := 0; i < len(b.Cols) && err == nil; i++ {
 		err = r.load(b, i)
@@ -77,7 +81,7 @@ func (r *sortReader) Next(ctx context.Context) (Batch, error) {
 			r.cols = append(r.cols, r.keys[i])
 		}
 	}
-	r.lasting = b.Sel == nil && len(r.cols) == len(b.Cols) && hasStableBatches(r.Operator)
+	r.lasting = b.Sel == nil && len(r.cols) == len(b.Cols) && IsLasting(r.Operator)
 	return Batch{Cols: r.cols, Sel: b.Sel, Rows: b.Rows}, nil
 }
 
@@ -104,18 +108,23 @@ func (r *sortReader) nextKeys(ctx context.Context) (b Batch, err error) {
 	return b, err
 }
 
-// filter applies the threshold to b, and reports whether rows remain.
-func (r *sortReader) filter(b *Batch) bool {
+// filter returns the rows of b that are within the threshold.
+func (r *sortReader) filter(ctx context.Context, b Batch) (sel []int32, err error) {
 	if r.showKeys != nil && len(r.keys) > 0 {
-		r.showKeys(r.keys[0], *b)
+		r.showKeys(r.keys[0], b)
 	}
-	if r.threshold != nil {
-		if sel := r.threshold.filter(*b, r.specs, r.keys); sel != nil && len(sel) < b.Len() {
-			r.usage.Record(optimization.TopNThreshold)
-			b.Sel = sel
+	if r.ranks != nil {
+		sel = r.ranks.filter(b, r.specs, r.keys)
+	} else if t := r.threshold; t != nil {
+		if sel = t.filter(b, r.specs, r.keys); len(sel) > 2*t.limit+expr.Threshold(r.x, topNSlack/4, 1) {
+			sel, err = t.keepFirst(ctx, r.x, r.specs, r.keys)
 		}
 	}
-	return b.Len() > 0
+	if sel == nil || len(sel) == b.Len() {
+		return b.Sel, err
+	}
+	r.usage.Record(optimization.TopNThreshold)
+	return sel, err
 }
 
 // load decodes a column for the selected rows.
@@ -146,9 +155,9 @@ type orderedInput struct {
 	team   parallelOutput
 }
 
-// allowWorkers lets workers run the stage, which evaluates the given keys, if the statement may start a pipeline.
+// allowWorkers lets workers run the stage, which evaluates the given keys, if the statement has any.
 func (o *orderedInput) allowWorkers(keys []*tipb.ByItem, stage Stage) {
-	if o.env.runsPipelines(o.id) && !slices.ContainsFunc(keys, func(k *tipb.ByItem) bool { return isSerialExpr(k.Expr) }) {
+	if o.env.hasWorkers(o.id) && !slices.ContainsFunc(keys, func(k *tipb.ByItem) bool { return isSerialExpr(k.Expr) }) {
 		o.stage = stage
 		AcceptMorsels(o.in)
 	}
@@ -162,7 +171,7 @@ func (o *orderedInput) next(ctx context.Context) (b Batch, lasting bool, err err
 		}
 		switch err = o.source.takeError(); {
 		case err != nil:
-		case o.stage != nil && o.costly && o.rows >= parallelThreshold(o.env.Expr) && hasStableBatches(o.in):
+		case o.stage != nil && o.costly && !o.env.Sequential && o.rows >= parallelThreshold(o.env.Expr) && IsLasting(o.in):
 			err = o.source.morsels(o.in)
 		default:
 			b, err = o.local.Next(ctx)
@@ -170,7 +179,7 @@ func (o *orderedInput) next(ctx context.Context) (b Batch, lasting bool, err err
 		m := AsMorsels(err)
 		if m == nil {
 			o.rows += b.Rows
-			return b, hasStableBatches(o.local), err
+			return b, IsLasting(o.local), err
 		}
 		m.kept = true
 		m.Then(o.stage)

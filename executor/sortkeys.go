@@ -263,6 +263,7 @@ func (s *sortSpec) putWords(words []uint64, a arrow.Array, limit uint64) (exact 
 	return false
 }
 
+// signedWord maps a signed integer to an unsigned one, preserving order.
 func signedWord(v int64) uint64 { return uint64(v) ^ 1<<63 }
 
 // wideWord saturates: most wide decimals hold small numbers.
@@ -394,4 +395,41 @@ func columnOffset(val []byte) int {
 		return -1
 	}
 	return int(v)
+}
+
+// compareAt compares values of two columns: NULL first, or last where the order descends.
+func (s *sortSpec) compareAt(a arrow.Array, i int, b arrow.Array, j int) int {
+	c := 0
+	switch na, nb := a.IsNull(i), b.IsNull(j); {
+	case na && nb:
+	case na:
+		c = -1
+	case nb:
+		c = 1
+	default:
+		c = s.compareValues(a, i, b, j)
+	}
+	if s.desc {
+		return -c
+	}
+	return c
+}
+
+func (s *sortSpec) compareValues(a arrow.Array, i int, b arrow.Array, j int) int {
+	switch a := a.(type) {
+	case *array.Int64:
+		return cmp.Compare(a.Value(i), b.(*array.Int64).Value(j))
+	case *array.Uint64:
+		return cmp.Compare(a.Value(i), b.(*array.Uint64).Value(j))
+	case *array.Float64:
+		return cmp.Compare(a.Value(i), b.(*array.Float64).Value(j))
+	case *array.Decimal128:
+		return a.Value(i).Cmp(b.(*array.Decimal128).Value(j))
+	case *array.Decimal256:
+		return a.Value(i).Cmp(b.(*array.Decimal256).Value(j))
+	case *array.Binary:
+		return s.compareBytes(a.Value(i), b.(*array.Binary).Value(j))
+	default:
+		panic("executor: no such physical type " + a.DataType().String())
+	}
 }

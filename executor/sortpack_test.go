@@ -75,8 +75,8 @@ func sortByRanges(t *testing.T, rng *rand.Rand, specs []sortSpec, keys []arrow.A
 	_, err := r.split(ctx, limit, testWorkers(workers))
 	require.NoError(t, err)
 	require.Less(t, slices.Max(r.wanted), len(all)/2, "ties must not make ranges uneven")
-	for {
-		batches, err := r.sortNext(ctx, 3, testWorkers(workers), batchShape{rows: 10, columns: 1})
+	for sorter := (rangeSorter{sortLayout: r.sortLayout, next: r.nextRange}); ; {
+		batches, err := sorter.sortNext(ctx, 3, testWorkers(workers), batchShape{rows: 10, columns: 1})
 		require.NoError(t, err)
 		if len(batches) == 0 {
 			return order

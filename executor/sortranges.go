@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -24,19 +23,14 @@ import (
 //
 // One goroutine calls the methods. Each worker has a chunk or a range to itself, and the chunks are read-only after split.
 type rangeSort struct {
-	x      *expr.Context
-	specs  []sortSpec
-	types  []*tipb.FieldType
-	places []int // of the sort keys among the columns
+	sortLayout
 	chunks []*sortChunk
 	rows   int
 	bytes  int64
 
 	// The other fields are set by split.
-	wanted   []int // the number of rows to return from each range
-	next     int   // the first range that has not been returned
-	identity []int32
-	workers  []rangeWorker
+	wanted []int // the number of rows to return from each range
+	next   int   // the first range that has not been returned
 }
 
 // sortChunk holds consecutive rows of the input.
@@ -47,14 +41,6 @@ type sortChunk struct {
 	first  int      // the position of its first row in the input
 	ranges []uint16 // the range of each row, until the rows are ordered by it
 	starts []int32  // of the ranges in that order, and the end of the last
-}
-
-// rangeWorker is the memory that a worker reuses.
-type rangeWorker struct {
-	cols   []*column.Builder
-	order  []int32
-	words  []uint64
-	sorter *sorter
 }
 
 const (
@@ -83,7 +69,7 @@ func (r *rangeSort) add(b Batch, bytes int64) {
 }
 
 // reset forgets all rows.
-func (r *rangeSort) reset() { *r = rangeSort{x: r.x, specs: r.specs, types: r.types, places: r.places} }
+func (r *rangeSort) reset() { *r = rangeSort{sortLayout: r.sortLayout} }
 
 // rangeCount returns the number of ranges that split makes.
 func (r *rangeSort) rangeCount() int {
@@ -103,9 +89,9 @@ func (r *rangeSort) split(ctx context.Context, limit int, workers scheduler.Quer
 	if err != nil {
 		return nil, err
 	}
-	r.workers = make([]rangeWorker, workers.Width())
+	scratch := make([]rangeWorker, workers.Width())
 	err = workers.ForEach(ctx, len(r.chunks), func(worker, i int) error {
-		by.assign(r.chunks[i], r.places, &r.workers[worker])
+		by.assign(r.chunks[i], r.places, &scratch[worker])
 		return nil
 	})
 	if err != nil {
@@ -122,25 +108,23 @@ func (r *rangeSort) split(ctx context.Context, limit int, workers scheduler.Quer
 	if last := len(r.wanted) - 1; last >= 0 && last < len(by.positions) {
 		bound = gatherAll(nil, by.keys, []int32{int32(last)})
 	}
-	return bound, r.reorder(ctx, workers)
+	return bound, r.reorder(ctx, workers, scratch)
 }
 
 // reorder moves the rows of the wanted ranges into their order within each chunk, and drops the others.
-func (r *rangeSort) reorder(ctx context.Context, workers scheduler.Query) error {
+func (r *rangeSort) reorder(ctx context.Context, workers scheduler.Query, scratch []rangeWorker) error {
 	err := workers.ForEach(ctx, len(r.chunks), func(worker, i int) error {
-		r.chunks[i].reorder(len(r.wanted), r.types, &r.workers[worker])
+		r.chunks[i].reorder(len(r.wanted), r.types, &scratch[worker])
 		return nil
 	})
 	if err != nil {
 		return err
 	}
 	r.chunks = slices.DeleteFunc(r.chunks, func(c *sortChunk) bool { return c.rows == 0 })
-	r.rows, r.bytes, r.workers = 0, 0, nil
-	longest := 0
+	r.rows, r.bytes = 0, 0
 	for _, c := range r.chunks {
-		c.first, r.rows, r.bytes, longest = r.rows, r.rows+c.rows, r.bytes+c.bytes, max(longest, c.rows)
+		c.first, r.rows, r.bytes = r.rows, r.rows+c.rows, r.bytes+c.bytes
 	}
-	r.identity = rowNumbers(longest)
 	return nil
 }
 
@@ -168,108 +152,16 @@ func (c *sortChunk) reorder(ranges int, types []*tipb.FieldType, w *rangeWorker)
 	c.pieces, c.rows, c.bytes, c.ranges = []Batch{kept}, kept.Rows, column.Size(kept), nil
 }
 
-// emptyColumns returns the worker's columns without rows.
-func (w *rangeWorker) emptyColumns(types []*tipb.FieldType) []*column.Builder {
-	for _, ft := range types[len(w.cols):] {
-		w.cols = append(w.cols, column.NewBuilder(ft, 0))
-	}
-	for _, b := range w.cols {
-		b.Reset()
-	}
-	return w.cols
-}
-
-// batchShape describes the batches that sorted rows are copied to.
-type batchShape struct{ rows, columns int }
-
-// morsels returns the remaining ranges as a pipeline, of which so many are sorted at a time.
-func (r *rangeSort) morsels(fields []*tipb.FieldType, width int, shape batchShape) *Morsels {
-	idle := make(chan *rangeWorker, width) // never empty when a morsel begins
-	for range width {
-		idle <- new(rangeWorker)
-	}
-	return &Morsels{fields: fields, width: width, next: func(context.Context) (morsel, error) {
-		at := r.next
-		if at == len(r.wanted) {
-			return morsel{}, io.EOF
+// nextRange returns the next range that has wanted rows, or io.EOF.
+func (r *rangeSort) nextRange(context.Context) (keys keyRange, err error) {
+	for ; keys.wanted == 0; r.next++ {
+		if r.next == len(r.wanted) {
+			return keys, io.EOF
 		}
-		r.next++
-		return morsel{open: func(w *Worker) (Operator, error) {
-			own := <-idle
-			defer func() { idle <- own }()
-			batches, err := r.sortRange(w.team.ctx, at, own, shape)
-			return NewValues(fields, batches...), err
-		}}, nil
-	}}
-}
-
-// sortNext sorts the next ranges, at most count, and returns their wanted rows. It returns no batch only after the last range.
-func (r *rangeSort) sortNext(ctx context.Context, count int, workers scheduler.Query, shape batchShape) ([]Batch, error) {
-	for r.next < len(r.wanted) && r.wanted[r.next] == 0 {
-		r.next++
-	}
-	sorted := make([][]Batch, min(count, len(r.wanted)-r.next))
-	for len(r.workers) < min(workers.Width(), len(sorted)) {
-		r.workers = append(r.workers, rangeWorker{})
-	}
-	err := workers.ForEach(ctx, len(sorted), func(worker, i int) (err error) {
-		sorted[i], err = r.sortRange(ctx, r.next+i, &r.workers[worker], shape)
-		return err
-	})
-	r.next += len(sorted)
-	return slices.Concat(sorted...), err
-}
-
-func (r *rangeSort) sortRange(ctx context.Context, at int, w *rangeWorker, shape batchShape) (sorted []Batch, err error) {
-	for i, b := range w.emptyColumns(r.types) {
+		keys = keyRange{wanted: r.wanted[r.next]}
 		for _, c := range r.chunks {
-			if err := appendConsecutive(b, c.pieces[0].Cols[i], r.identity[c.starts[at]:c.starts[at+1]]); err != nil {
-				return nil, err
-			}
+			keys.pieces = append(keys.pieces, rowRange{c.pieces[0].Cols, int(c.starts[r.next]), int(c.starts[r.next+1])})
 		}
 	}
-	cols := arrays(w.cols)
-	w.order = w.order[:0]
-	for row := range int32(w.cols[0].Len()) {
-		w.order = append(w.order, row)
-	}
-	s := newSorter(ctx, r.x, r.specs, elementsAt(cols, r.places))
-	if last := w.sorter; last != nil {
-		s.items, s.byWords.spare, s.keys = last.items, last.byWords.spare, last.keys
-	}
-	w.sorter = s
-	if s.sort(w.order, 0); s.stop.err != nil {
-		return nil, s.stop.err
-	}
-	for rows := range slices.Chunk(w.order[:r.wanted[at]], shape.rows) {
-		sorted = append(sorted, batchOfRows(cols[:shape.columns], rows))
-	}
-	return sorted, nil
-}
-
-// appendConsecutive is appendBounded for consecutive rows.
-func appendConsecutive(b *column.Builder, a arrow.Array, rows []int32) error {
-	if len(rows) == 0 {
-		return nil
-	}
-	from, to := rows[0], rows[len(rows)-1]+1
-	switch text, _ := a.(*array.Binary); {
-	case a.NullN() > 0:
-		return appendBounded(b, a, rows)
-	case b.Kind == column.Int64 || b.Kind == column.Decimal64:
-		b.I64 = append(column.Grow(b.I64, len(rows)), a.(*array.Int64).Int64Values()[from:to]...)
-	case b.Kind == column.Uint64:
-		b.U64 = append(column.Grow(b.U64, len(rows)), a.(*array.Uint64).Uint64Values()[from:to]...)
-	case text != nil && len(b.Data)+len(text.ValueBytes()) <= column.MaxData:
-		ends := text.ValueOffsets()
-		data, moved := text.ValueBytes()[ends[from]-ends[0]:ends[to]-ends[0]], int32(len(b.Data))-ends[from]
-		b.Data, b.Ends = append(column.Grow(b.Data, len(data)), data...), column.Grow(b.Ends, len(rows))
-		for _, end := range ends[from+1 : to+1] {
-			b.Ends = append(b.Ends, end+moved)
-		}
-	default:
-		return appendBounded(b, a, rows)
-	}
-	b.Appended(len(rows))
-	return nil
+	return keys, nil
 }

@@ -27,22 +27,61 @@ func (s *sorted) spill(ctx context.Context) error {
 		return nil
 	}
 	perFrame := rowsOf(s.memory.Share(16*fanInMax, frameBytes), s.large.bytes+s.rows.bytes(), s.collected())
+	s.frameRows = min(perFrame, cmp.Or(s.frameRows, batchRows(s.x)))
 	if err := s.sort(ctx); err != nil {
 		return err
 	}
-	w := s.dir.NewWriter(s.reader.types)
-	if err := s.writeRun(ctx, w, batchShape{min(perFrame, batchRows(s.x)), len(s.rows.out)}); err != nil {
+	if err := s.addRun(ctx); err != nil {
+		return err
+	}
+	s.rows.reset()
+	s.large.reset()
+	s.order, s.ranges = nil, nil
+	return s.set(0)
+}
+
+// addRun writes the result of nextSorted as the last run.
+func (s *sorted) addRun(ctx context.Context) error {
+	w := s.dir.NewWriter(s.types)
+	if err := s.writeRun(ctx, w, batchShape{s.frameRows, len(s.types)}); err != nil {
 		return errors.Join(err, w.Abort())
 	}
 	run, err := w.Finish()
-	if err != nil {
-		return err
+	if err == nil {
+		s.runs = append(s.runs, run)
 	}
-	s.runs = append(s.runs, run)
-	s.rows.reset()
-	s.large.reset()
-	s.order = nil
-	return s.set(0)
+	return err
+}
+
+// startMerge has nextSorted return the rows of runs.
+func (s *sorted) startMerge(runs []*spill.Run) error {
+	s.merge = &merger{sortLayout: s.sortLayout, left: s.limit, readers: s.fileWorkers()}
+	s.ranges = &rangeSorter{sortLayout: s.sortLayout, next: s.merge.next}
+	for _, run := range runs {
+		source, err := newRunSource(s.types, run)
+		if err != nil {
+			return err
+		}
+		s.sources, s.merge.inputs = append(s.sources, source), append(s.merge.inputs, &mergeInput{Operator: source})
+	}
+	return nil
+}
+
+// mergeDown merges neighbouring runs, pass by pass, until all can be merged at once.
+func (s *sorted) mergeDown(ctx context.Context) error {
+	for fanIn := s.fanIn(); len(s.runs) > fanIn; {
+		for left := len(s.runs); left > 0; left -= fanIn {
+			group := s.runs[:min(left, fanIn)]
+			if err := s.startMerge(group); err != nil {
+				return err
+			}
+			if err := errors.Join(s.addRun(ctx), closeAll(s.sources), removeRuns(group)); err != nil {
+				return err
+			}
+			s.runs, s.sources = s.runs[len(group):], nil
+		}
+	}
+	return nil
 }
 
 // fileWorkers returns the workers that compress and read the frames of runs.
@@ -90,7 +129,7 @@ type frameMark struct {
 
 // markFrame records the last row of a frame, if only the first rows are wanted.
 func (s *sorted) markFrame(b Batch) {
-	if s.limit == math.MaxInt || len(s.specs) == 0 {
+	if s.limit == math.MaxInt || len(s.specs) == 0 || s.ready {
 		return
 	}
 	prefixes, _ := s.specs[0].prefixes(column.Gather(b.Cols[s.reader.places[0]], []int32{int32(b.Rows - 1)}))
@@ -114,13 +153,6 @@ func (s *sorted) spilledBound() uint64 {
 func rowsOf(bytes, total int64, rows int) int {
 	each := total/int64(max(rows, 1)) + 1
 	return int(min(max(bytes/each, 16), column.BatchSize))
-}
-
-// layout tells the merger what the runs hold.
-func (s *sorted) layout() runLayout {
-	return runLayout{
-		dir: s.dir, types: s.reader.types, specs: s.specs, places: s.reader.places, limit: s.limit, workers: s.fileWorkers(),
-	}
 }
 
 // fanIn is how many runs have a batch in memory at a time, each twice: packed and not, and perhaps the next one.

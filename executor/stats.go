@@ -130,15 +130,3 @@ func (s *Summary) ReadConsumption(e *tipb.ExecutorExecutionSummary) {
 		s.Spilled, s.CPU = int64(used.WriteBytes), time.Duration(used.TotalCpuTimeMs*float64(time.Millisecond))
 	}
 }
-
-// Merge adds up what other operators of the same executors did.
-func (s *Stats) Merge(o *Stats) {
-	if s == nil || o == nil {
-		return
-	}
-	for e := range o.m {
-		if have := s.m[e]; have != nil {
-			have.Add(o.Get(e))
-		}
-	}
-}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"sync/atomic"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -20,13 +19,13 @@ import (
 // one comparison. Other columns than the sort columns are materialized late: a scan below decodes them, and a join below copies
 // their strings, only for the rows that pass.
 //
-// Each worker of a parallel pipeline below has its own threshold, which also follows that of the collected rows.
+// Each worker of a parallel pipeline below has its own threshold, and all of them follow the lowest.
 type topN struct {
 	*sorted
 	pruneAt   int // number of collected rows that triggers prune
 	loads     int // batches for which the scan has decoded all columns since the last prune
 	threshold topNThreshold
-	shared    atomic.Pointer[topNBound] // that of threshold, while workers run
+	shared    sharedBound
 }
 
 const (
@@ -46,26 +45,20 @@ func newTopN(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 	}
 	s.limit = int(min(e.TopN.GetLimit(), 1<<30))
 	t := &topN{sorted: s}
-	if scan, ok := env.lazyScan(s.in); ok {
-		s.reader.scan = scan
-		for _, x := range s.reader.exprs {
-			x.LoadFrom(scan)
-		}
-	} else {
-		AllowEncoded(s.in)
-	}
+	s.reader.scan = readLazily(s.in, s.reader.exprs, env)
 	return t, t.reset(env)
 }
 
 // reset prepares a new or closed TopN for its input.
 func (t *topN) reset(env *Env) error {
-	*t = topN{sorted: t.sorted, pruneAt: 2*t.limit + expr.Threshold(env.Expr, topNSlack, 4), threshold: newTopNThreshold(t.limit)}
+	*t = topN{sorted: t.sorted, pruneAt: 2*t.limit + expr.Threshold(env.Expr, topNSlack, 4)}
+	t.threshold = newTopNThreshold(t.limit, &t.shared)
 	r := t.reader
 	if r.showKeys = env.SortKeys; len(t.specs) > 0 && env.Expr.Enabled(optimization.TopNThreshold) {
 		r.threshold = &t.threshold
 	}
 	if r.scan != nil && len(t.specs) > 0 && r.places[0] < len(t.Fields()) {
-		TellTop(r.scan, r.places[0], &TopRows{t.specs[0].desc, &t.threshold})
+		TellTop(r.scan, r.places[0], &TopRows{t.specs[0].desc, &t.shared})
 	}
 	return t.sorted.reset(env)
 }
@@ -73,12 +66,13 @@ func (t *topN) reset(env *Env) error {
 // newReader is the Stage of a TopN.
 func (t *topN) newReader(w *Worker, in Operator) (Operator, error) {
 	r, err := newSortReader(t.items, in, w.Env)
-	if err == nil && t.reader.threshold != nil {
-		own := newTopNThreshold(t.limit)
-		own.shared, r.threshold = &t.shared, &own
+	if err != nil {
+		return nil, err
 	}
-	AllowEncoded(in)
-	return r, err
+	if r.scan = readLazily(in, r.exprs, w.Env); t.reader.threshold != nil {
+		r.threshold = new(newTopNThreshold(t.limit, &t.shared))
+	}
+	return r, nil
 }
 
 func (t *topN) Next(ctx context.Context) (Batch, error) {
@@ -91,7 +85,7 @@ func (t *topN) Next(ctx context.Context) (Batch, error) {
 }
 
 func (t *topN) consume(ctx context.Context) error {
-	if t.reader.scan == nil && t.env.runsPipelines(optimization.ParallelSort) {
+	if t.env.hasWorkers(optimization.ParallelSort) {
 		t.input.allowWorkers(t.items, t.newReader)
 	}
 	for t.limit > 0 {
@@ -107,7 +101,7 @@ func (t *topN) consume(ctx context.Context) error {
 			return err
 		}
 		if len(t.runs) > runs {
-			t.threshold.lower(t.spilledBound())
+			t.shared.lower(t.spilledBound())
 		}
 		if t.reader.scan != nil {
 			t.loads++
@@ -117,10 +111,6 @@ func (t *topN) consume(ctx context.Context) error {
 			if err := t.prune(ctx); err != nil {
 				return err
 			}
-		}
-		if t.input.team.team != nil { // the rows that workers have yet to filter come after all collected ones
-			bound := t.threshold.topNBound
-			t.shared.Store(&bound)
 		}
 	}
 	return t.finish(ctx)
@@ -135,7 +125,7 @@ func (t *topN) prune(ctx context.Context) error {
 			return err
 		}
 		if bound != nil {
-			t.threshold.setLast(t.specs, bound)
+			t.shared.setLast(t.specs, bound)
 		}
 		t.pruneAt = max(t.pruneAt, t.collected()+t.limit)
 		return t.account.set(min(t.size(), t.held))
@@ -146,7 +136,7 @@ func (t *topN) prune(ctx context.Context) error {
 	t.rows.keep(t.order)
 	t.order = nil
 	if len(t.specs) > 0 {
-		t.threshold.setLast(t.specs, gatherAll(nil, t.rows.values(), []int32{int32(t.limit - 1)}))
+		t.shared.setLast(t.specs, gatherAll(nil, t.rows.values(), []int32{int32(t.limit - 1)}))
 	}
 	return t.account.set(t.rows.bytes())
 }

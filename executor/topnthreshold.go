@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"context"
 	"math"
 	"math/bits"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/simd"
 )
 
@@ -20,47 +22,56 @@ import (
 // therefore collected even if every batch sorts before all earlier ones, as in a query for the latest rows of a table that was
 // written in time order.
 type topNThreshold struct {
-	topNBound
 	limit    int
-	shared   *atomic.Pointer[topNBound] // of rows that precede all batches to come; nil unless this is a worker's threshold
-	prefixes []uint64                   // of the current batch
-	least    []uint64                   // scratch space for nthSmallest
-	rows     []int32                    // result of filter; never nil, which would select all rows
+	shared   *sharedBound
+	last     *boundRow // the N-th row of an earlier batch; may be nil
+	prefixes []uint64  // of the current batch
+	least    []uint64  // scratch space for nthSmallest
+	rows     []int32   // result of filter; never nil, which would select all rows
 }
 
-// topNBound is an upper bound on the N-th row.
-type topNBound struct {
+// sharedBound is an upper bound on the N-th row, which the workers of a TopN share. It only ever falls. The zero value bounds
+// nothing.
+type sharedBound struct {
+	complement atomic.Uint64 // of the prefix
+	// last is the N-th row at the latest prune. The rows that have yet to be filtered come after it in the input.
+	last atomic.Pointer[boundRow]
+}
+
+// boundRow holds the sort columns of a row, and their prefix.
+type boundRow struct {
+	keys   []arrow.Array
 	prefix uint64
-	// last holds the sort columns of the N-th row at the latest prune, and lastPrefix its prefix. It is nil before that.
-	last       []arrow.Array
-	lastPrefix uint64
 }
 
-func newTopNThreshold(limit int) topNThreshold {
-	return topNThreshold{limit: limit, topNBound: topNBound{prefix: math.MaxUint64}, rows: []int32{}}
-}
+func (b *sharedBound) prefix() uint64 { return ^b.complement.Load() }
 
-func (t *topNThreshold) lower(prefix uint64) { t.prefix = min(t.prefix, prefix) }
+func (b *sharedBound) lower(prefix uint64) {
+	for old := b.complement.Load(); ^prefix > old && !b.complement.CompareAndSwap(old, ^prefix); {
+		old = b.complement.Load()
+	}
+}
 
 // setLast records the sort columns of a row that has at least N-1 rows before it.
-func (t *topNThreshold) setLast(specs []sortSpec, row []arrow.Array) {
+func (b *sharedBound) setLast(specs []sortSpec, row []arrow.Array) {
 	prefixes, _ := specs[0].prefixes(row[0])
-	t.last, t.lastPrefix = row, prefixes[0]
-	t.lower(t.lastPrefix)
+	b.last.Store(&boundRow{row, prefixes[0]})
+	b.lower(prefixes[0])
+}
+
+func newTopNThreshold(limit int, shared *sharedBound) topNThreshold {
+	return topNThreshold{limit: limit, shared: shared, rows: []int32{}}
 }
 
 // dropTies removes from t.rows those with the prefix of the last row that do not sort before it. Prefixes alone drop nothing if
 // most rows tie, as in ORDER BY COUNT(*) DESC, name, or for strings that begin alike.
-func (t *topNThreshold) dropTies(specs []sortSpec, keys []arrow.Array) {
-	if t.last == nil || t.lastPrefix != t.prefix || len(t.rows) == 0 {
-		return
-	}
+func (t *topNThreshold) dropTies(specs []sortSpec, keys []arrow.Array, last *boundRow) {
 	comparers := make([]func(i, j int) int, len(specs))
 	for k := range specs {
-		comparers[k] = specs[k].comparerOf(keys[k], t.last[k])
+		comparers[k] = specs[k].comparerOf(keys[k], last.keys[k])
 	}
 	t.rows = slices.DeleteFunc(t.rows, func(r int32) bool {
-		if t.prefixes[r] != t.lastPrefix {
+		if t.prefixes[r] != last.prefix {
 			return false
 		}
 		for _, compare := range comparers {
@@ -75,32 +86,44 @@ func (t *topNThreshold) dropTies(specs []sortSpec, keys []arrow.Array) {
 // filter selects the rows of b that may be among the first N. keys are the ORDER BY columns.
 func (t *topNThreshold) filter(b Batch, specs []sortSpec, keys []arrow.Array) []int32 {
 	spec, values := &specs[0], keys[0]
-	if t.shared != nil {
-		if bound := t.shared.Load(); bound != nil {
-			t.topNBound = topNBound{min(t.prefix, bound.prefix), bound.last, bound.lastPrefix}
-		}
-	}
-	if t.prefix == math.MaxUint64 && t.last == nil && b.Len() <= t.limit {
+	bound, last := t.shared.prefix(), t.shared.last.Load()
+	if bound == math.MaxUint64 && last == nil && b.Len() <= t.limit {
 		return b.Sel
 	}
 	t.prefixes = slices.Grow(t.prefixes[:0], values.Len())[:values.Len()]
 	clear(t.prefixes)
-	spec.putPrefixes(t.prefixes, values, t.prefix)
+	spec.putPrefixes(t.prefixes, values, bound)
 	prefixes := arrow.Int64Traits.CastFromBytes(arrow.Uint64Traits.CastToBytes(t.prefixes))
 	if b.Sel == nil {
 		prefixes = prefixes[:b.Rows]
 	}
-	t.rows = simd.SelectRange(slices.Grow(t.rows[:0], b.Len()), prefixes, b.Sel, 0, int64(t.prefix), false)
-	if t.dropTies(specs, keys); len(t.rows) <= t.limit {
+	t.rows = simd.SelectRange(slices.Grow(t.rows[:0], b.Len()), prefixes, b.Sel, 0, int64(bound), false)
+	for _, row := range [...]*boundRow{t.last, last} {
+		if row != nil && row.prefix == bound && len(t.rows) > 0 {
+			t.dropTies(specs, keys, row)
+		}
+	}
+	if len(t.rows) <= t.limit {
 		return t.rows
 	}
 	t.least = t.least[:0]
 	for _, r := range t.rows {
 		t.least = append(t.least, t.prefixes[r])
 	}
-	t.lower(nthSmallest(t.least, t.limit-1))
-	t.rows = slices.DeleteFunc(t.rows, func(r int32) bool { return t.prefixes[r] > t.prefix })
+	bound = nthSmallest(t.least, t.limit-1)
+	t.shared.lower(bound)
+	t.rows = slices.DeleteFunc(t.rows, func(r int32) bool { return t.prefixes[r] > bound })
 	return t.rows
+}
+
+// keepFirst reduces the result of filter to the first N rows, and bounds the following batches by the last of them. It is for a
+// batch in which so many rows tie that they would keep the statement's goroutine busy.
+func (t *topNThreshold) keepFirst(ctx context.Context, x *expr.Context, specs []sortSpec, keys []arrow.Array) ([]int32, error) {
+	err := sortRows(ctx, x, t.rows, specs, keys)
+	t.rows = t.rows[:t.limit]
+	t.last = &boundRow{gatherAll(nil, keys, t.rows[t.limit-1:]), t.prefixes[t.rows[t.limit-1]]}
+	slices.Sort(t.rows)
+	return t.rows, err
 }
 
 // nthSmallest returns the key at index n in ascending order, and overwrites keys. It is a radix select: it buckets the keys by the
@@ -133,10 +156,10 @@ func nthSmallest(keys []uint64, n int) uint64 {
 }
 
 // TopRows exposes the threshold of a TopN to the scan below it, for top-N block skipping. It refers to the first ORDER BY column.
-// The TopN keeps lowering the threshold, so only the goroutine of its operator tree may use it.
+// It is safe for concurrent use.
 type TopRows struct {
 	desc      bool
-	threshold *topNThreshold
+	threshold *sharedBound
 }
 
 // TopScan is a scan that reads blocks and knows the minimum and maximum of each.
@@ -172,4 +195,4 @@ func (t *TopRows) FirstUint64(low, high uint64, nulls bool) uint64 {
 }
 
 // Wants reports whether a block whose smallest possible prefix is first may contain one of the first N rows.
-func (t *TopRows) Wants(first uint64) bool { return first <= t.threshold.prefix }
+func (t *TopRows) Wants(first uint64) bool { return first <= t.threshold.prefix() }

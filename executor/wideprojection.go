@@ -46,7 +46,7 @@ func isWide(e *tipb.Expr) bool {
 func (p *wideProjection) Next(ctx context.Context) (Batch, error) {
 	b, err := p.slicer.read(ctx, p.in, p.step)
 	if err != nil {
-		return Batch{}, err
+		return Batch{}, withCopy(err, p.desc, newProjection)
 	}
 	if err := evalAll(p.exprs, b, p.cols); err != nil {
 		return Batch{}, err

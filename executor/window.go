@@ -155,7 +155,7 @@ func (w *window) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if b, err = w.eval.dense(b, hasStableBatches(w.in)); err != nil {
+	if b, err = w.eval.dense(b, IsLasting(w.in)); err != nil {
 		return err
 	}
 	w.edges.add(b, w.log.end)

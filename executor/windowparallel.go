@@ -122,7 +122,7 @@ func (t *parallelWindow) Next(ctx context.Context) (b Batch, err error) {
 func isRunningWorkers(op Operator) bool {
 	switch op := undecorated(op).(type) {
 	case sortOp:
-		return op.ranges.team != nil
+		return op.out.team != nil
 	case *parallelWindow:
 		return op.out.team != nil
 	}
@@ -176,7 +176,10 @@ type lastingWindow struct{ *window }
 
 func (w lastingWindow) Next(ctx context.Context) (Batch, error) {
 	b, err := w.window.Next(ctx)
-	return ownColumns(b, min(w.eval.inputs, len(b.Cols))), err
+	if inputs := w.eval.inputs; err == nil {
+		b.Cols = slices.Concat(b.Cols[:inputs], column.Compact(Batch{Cols: b.Cols[inputs:], Rows: b.Rows}).Cols)
+	}
+	return b, err
 }
 
 // windowChunk returns sorted input up to a partition boundary, and then io.EOF while ended is set.
@@ -202,8 +205,8 @@ func (p *windowChunk) Close() error { return nil }
 func (p *windowChunk) Next(ctx context.Context) (b Batch, err error) {
 	switch {
 	case len(p.replay) > 0:
-		b, p.replay[0], p.replay, p.lasting = p.replay[0], Batch{}, p.replay[1:], true
-		return b, checkpoint(ctx)
+		p.lasting = true
+		return popBatch(&p.replay), checkpoint(ctx)
 	case p.ended:
 		return Batch{}, io.EOF
 	case p.err != nil:
@@ -212,7 +215,7 @@ func (p *windowChunk) Next(ctx context.Context) (b Batch, err error) {
 	default:
 		b, p.err = p.in.Next(ctx)
 	}
-	if p.rows, p.lasting = p.rows+b.Len(), hasStableBatches(p.in); p.err != nil || p.rows < p.minRows {
+	if p.rows, p.lasting = p.rows+b.Len(), IsLasting(p.in); p.err != nil || p.rows < p.minRows {
 		return b, p.err
 	}
 	if cut := p.lastPartition(b); cut > 0 {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -19,8 +20,9 @@ import (
 // workerTeam runs Morsels. It returns the rows and errors of the last stage in the order of the morsels, as one goroutine would. If
 // that stage is a sink, it returns empty batches, which are dropped.
 //
-// The statement's goroutine owns the team: it takes morsels from the source, reads the results, and runs morsels itself instead of
-// waiting. The scheduler's helpers call only step. They never block, because a morsel whose results are not read is suspended.
+// The statement's goroutine owns the team: it takes morsels from a source that may block, reads the results, and runs morsels
+// itself instead of waiting. The scheduler's helpers call only step. They never block, because a morsel whose results are not read
+// is suspended.
 //
 // Invariant: morsels begin in their order. The oldest one thus has a worker or gets the next, and can always continue.
 type workerTeam struct {
@@ -31,20 +33,18 @@ type workerTeam struct {
 	cancel  context.CancelFunc
 	job     *scheduler.Job
 	width   int
-	claimed int  // the number of morsels so far
-	ended   bool // the source has no more
-
-	building sync.Mutex    // held while a worker's stages are built
-	changed  chan struct{} // capacity 1; signals the end of a step
+	changed chan struct{} // capacity 1; signals the end of a step
 
 	mu      sync.Mutex
 	tasks   []*morselTask // unfinished or unread, oldest first
 	workers []*Worker
 	idle    []*Worker
 	running int
+	claimed int // the number of morsels so far
 	meter   teamMeter
-	// short is set while memory is low, and failed after the first error.
-	short, failed, interrupted bool
+	// short is set while memory is low, failed after the first error, and ended once the source has no more morsels.
+	short, failed, ended bool
+	interrupted          atomic.Bool // may be read without mu
 }
 
 // morselTask is a morsel in progress. workerTeam.mu guards the fields.
@@ -61,6 +61,8 @@ type morselTask struct {
 type Worker struct {
 	// Env is serial, collects no statistics, and has its own warnings.
 	Env *Env
+	// Number distinguishes the workers of a pipeline. It is less than the width of the query.
+	Number int
 	// morsel is the number of the current one, counted from 0.
 	morsel int
 	team   *workerTeam
@@ -70,6 +72,7 @@ type Worker struct {
 	meter     meter
 	own       Summary // of all steps; what is not in summaries belongs to the team's owner
 	summaries []*workerSummary
+	ended     []func() // of its stages; see Morsels.ended
 }
 
 const (
@@ -119,36 +122,47 @@ func (t *workerTeam) next(ctx context.Context) (Batch, error) {
 		} else if err != nil || b.Len() > 0 {
 			return b, err
 		}
-		t.meter.exclude(func() { t.stepOrWait(ctx) })
+		var err error
+		if t.meter.exclude(func() { err = t.stepOrWait(ctx) }); err != nil {
+			return Batch{}, err
+		}
 	}
 }
 
-func (t *workerTeam) stepOrWait(ctx context.Context) {
+func (t *workerTeam) stepOrWait(ctx context.Context) error {
 	if t.step(ctx) {
 		t.env.Parallel.Yield()
-		return
+		return cmp.Or(t.morsels.slot, t.env.Slot).Yield(ctx)
 	}
 	select {
 	case <-t.changed:
 	case <-ctx.Done():
 	}
+	return nil
 }
 
-// offer drops the finished morsels, and asks for helpers. It reports whether another morsel should be taken from the source.
+// wantsMorsel drops the finished morsels, and reports whether another should be taken from the source. The caller holds mu.
+func (t *workerTeam) wantsMorsel() bool {
+	t.tasks = slices.DeleteFunc(t.tasks, func(task *morselTask) bool { return task.done && len(task.out) == 0 && task.err == nil })
+	ahead := t.width * morselsPerWorker
+	if t.short {
+		ahead = 2
+	}
+	return !t.ended && !t.failed && !t.interrupted.Load() && len(t.tasks) < ahead
+}
+
+// offer asks for helpers. It reports whether the caller should claim a morsel.
 func (t *workerTeam) offer() (claim bool) {
 	t.mu.Lock()
-	t.tasks = slices.DeleteFunc(t.tasks, func(task *morselTask) bool { return task.done && len(task.out) == 0 && task.err == nil })
+	for claim = t.wantsMorsel(); claim && t.morsels.at != nil; claim = t.wantsMorsel() {
+		t.add(t.morsels.at(t.claimed))
+	}
 	ready := 0
 	for _, task := range t.tasks {
 		if t.isReady(task) {
 			ready++
 		}
 	}
-	ahead := t.width * morselsPerWorker
-	if t.short {
-		ahead = 2
-	}
-	claim = !t.ended && !t.failed && !t.interrupted && len(t.tasks) < ahead
 	t.mu.Unlock()
 	if ready > 0 {
 		t.job.Offer(ready)
@@ -156,22 +170,27 @@ func (t *workerTeam) offer() (claim bool) {
 	return claim
 }
 
-// claim queues the source's next morsel.
+// claim queues the next morsel of a source that may block.
 func (t *workerTeam) claim(ctx context.Context) error {
 	m, err := t.morsels.next(ctx)
-	if t.ended = errors.Is(err, io.EOF); t.ended {
-		t.signal()
-		return nil
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.add(m, err == nil)
+	return nil
+}
+
+// add queues m if ok, and otherwise ends the source. The caller holds mu.
+func (t *workerTeam) add(m morsel, ok bool) {
+	if t.ended = !ok; t.ended {
+		t.signal()
+		return
+	}
 	t.charge(m.bytes)
 	t.tasks = append(t.tasks, &morselTask{morsel: m, number: t.claimed})
 	t.claimed++
-	return nil
 }
 
 // charge accounts for rows that exist already. The caller holds mu.
@@ -186,7 +205,7 @@ func (t *workerTeam) poll() (b Batch, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
-	case t.interrupted && t.running == 0:
+	case t.interrupted.Load() && t.running == 0:
 		return b, errInterrupted
 	case len(t.tasks) == 0 && t.ended:
 		return b, io.EOF
@@ -194,17 +213,21 @@ func (t *workerTeam) poll() (b Batch, err error) {
 		return b, nil
 	}
 	first := t.tasks[0]
+	if t.morsels.anyOrder {
+		first = t.tasks[max(slices.IndexFunc(t.tasks, func(task *morselTask) bool { return len(task.out) > 0 }), 0)]
+	}
 	if len(first.out) == 0 {
 		return b, first.err
 	}
-	b, first.out[0], first.out = first.out[0], Batch{}, first.out[1:]
+	b = popBatch(&first.out)
 	t.env.Memory.Shrink(column.Size(b))
 	return b, nil
 }
 
 // isReady reports whether a step of the task could begin. The caller holds mu.
 func (t *workerTeam) isReady(task *morselTask) bool {
-	return !task.running && !task.done && !t.mustSuspend(task) && (task.worker != nil || len(t.idle) > 0 || len(t.workers) < t.width)
+	hasWorker := task.worker != nil || len(t.idle) > 0 || len(t.workers) < t.width
+	return !task.running && !task.done && !t.mustSuspend(task) && hasWorker
 }
 
 func (t *workerTeam) mustSuspend(task *morselTask) bool {
@@ -212,7 +235,7 @@ func (t *workerTeam) mustSuspend(task *morselTask) bool {
 	if t.morsels.kept {
 		outputs *= morselOutputs
 	}
-	return t.interrupted || len(task.out) >= outputs || t.short && len(task.out) > 0
+	return t.interrupted.Load() || len(task.out) >= outputs || t.short && len(task.out) > 0
 }
 
 // step runs the oldest morsel that is ready, for a few batches. It reports whether there was one.
@@ -232,6 +255,10 @@ func (t *workerTeam) begin() *morselTask {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	at := slices.IndexFunc(t.tasks, t.isReady)
+	if at < 0 && t.morsels.at != nil && t.wantsMorsel() {
+		t.add(t.morsels.at(t.claimed))
+		at = slices.IndexFunc(t.tasks, t.isReady)
+	}
 	if at < 0 {
 		return nil
 	}
@@ -239,7 +266,8 @@ func (t *workerTeam) begin() *morselTask {
 	if last := len(t.idle) - 1; task.worker == nil && last >= 0 {
 		task.worker, t.idle = t.idle[last], t.idle[:last]
 	} else if task.worker == nil {
-		task.worker = &Worker{Env: t.model.forWorker(), team: t, source: morselReader{fields: t.morsels.fields}}
+		task.worker = &Worker{Env: t.model.forWorker(), Number: len(t.workers), team: t}
+		task.worker.source.fields = t.morsels.fields
 		if t.env.Stats != nil {
 			task.worker.meter.now = t.env.Stats.now
 		}
@@ -269,9 +297,17 @@ func (t *workerTeam) run(ctx context.Context, task *morselTask) (err error) {
 		if err != nil {
 			return err
 		}
+		if b.Len() == 0 && !t.interrupted.Load() { // a sink takes no lock
+			continue
+		}
 		if b.Len() > 0 {
-			if b = retain(b, w.last); t.morsels.dense && b.Sel != nil {
-				b = column.Compact(b)
+			if t.morsels.columns != nil {
+				b.Cols = elementsAt(b.Cols, t.morsels.columns)
+			}
+			if t.morsels.dense {
+				b = retainDense(b, w.last)
+			} else {
+				b = retain(b, w.last)
 			}
 		}
 		if !t.deliver(task, b) {
@@ -322,7 +358,7 @@ func (t *workerTeam) signal() {
 func (t *workerTeam) setInterrupted(on bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.interrupted = on
+	t.interrupted.Store(on)
 }
 
 func (t *workerTeam) resume() { t.setInterrupted(false) }
@@ -347,10 +383,13 @@ func (t *workerTeam) close() (err error) {
 	for _, w := range t.workers {
 		err = errors.Join(err, w.source.Close())
 		collectWarnings(t.env.Expr.Warnings, w.Env)
+		for _, f := range w.ended {
+			f()
+		}
 	}
 	t.meter.add(t.workers)
-	for _, f := range t.morsels.ended {
-		f()
+	if t.morsels.ended != nil {
+		t.morsels.ended()
 	}
 	return err
 }
@@ -363,8 +402,6 @@ func (w *Worker) build() (err error) {
 	if w.last != nil {
 		return nil
 	}
-	w.team.building.Lock()
-	defer w.team.building.Unlock()
 	var op Operator = &w.source
 	if w.team.morsels.scans {
 		op = checkLifetimes(morselScan{&w.source})

@@ -19,7 +19,6 @@ var queryCode = []string{"coprocessor/", "executor/", "sql-gateway/planner/"}
 
 // goroutineStarters lists the files among them that start goroutines, apart from the scheduler.
 var goroutineStarters = []string{
-	"coprocessor/parallelscan.go", // through scheduler.Slot.Go
 	"coprocessor/regionbatch.go",  // waits for the read indexes of several regions
 	"coprocessor/tasks.go",        // runs batched requests, each of which takes a slot
 	"executor/pairsort/sorter.go", // serves loads and index builds, not queries

@@ -92,6 +92,11 @@ func (q Query) Width() int {
 	return max(q.Workers, 1)
 }
 
+// HasIdleCore reports whether a helper could begin to work for the query now.
+func (q Query) HasIdleCore() bool {
+	return q.Width() > 1 && q.Scheduler.busy.Load() < q.Scheduler.cores
+}
+
 // AtMost returns q with no more than so many workers.
 func (q Query) AtMost(workers int) Query {
 	q.Workers = min(q.Workers, workers)

@@ -29,9 +29,6 @@ func (s *Scheduler) NewSlot(p priority.Priority) *Slot {
 	return &Slot{s: s, pacer: s.Priorities.Pacer(p, s.now())}
 }
 
-// Contended reports whether requests are waiting for a slot.
-func (s *Scheduler) Contended() bool { return s.queue.waiting.Load() > 0 }
-
 // Wait estimates how long a new request would wait for its slot.
 func (s *Scheduler) Wait() time.Duration {
 	return time.Duration(s.queue.waiting.Load() * s.turn.Load() / s.slots)
@@ -75,16 +72,6 @@ func (t *Slot) Spare() *Slot {
 	}
 	s.busy.Add(1)
 	return &Slot{s: s, held: true, taken: now, used: t.used, yielded: now, pacer: t.pacer.Another(now)}
-}
-
-// Go runs f on a new goroutine with a Spare slot, and reports whether there was one. Unlike a helper, f may block, but must release
-// the slot meanwhile. It must not panic.
-func (t *Slot) Go(f func(*Slot)) bool {
-	spare := t.Spare()
-	if spare != nil {
-		go f(spare)
-	}
-	return spare != nil
 }
 
 // Held reports whether the slot is held.

@@ -65,6 +65,6 @@ func TestShortRequestsGoFirst(t *testing.T) {
 		synctest.Wait()
 		require.Equal(t, []string{"old", "short", "also short", "medium", "long"}, order)
 		require.EqualValues(t, 1, s.queue.free)
-		require.False(t, s.Contended())
+		require.Zero(t, s.queue.waiting.Load())
 	})
 }

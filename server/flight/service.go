@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"sync"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow/flight"
@@ -95,14 +94,11 @@ func (s *Service) DoGet(ticket *flight.Ticket, stream flight.FlightService_DoGet
 	}
 	convert := converter(fields)
 	w := flight.NewRecordWriter(stream, ipc.WithSchema(convert.Schema()))
-	var writing sync.Mutex
 	resp, err := s.d.Coprocessor.Stream(stream.Context(), req, nil, func(b executor.Batch) error {
 		records, err := convert.Records(b)
 		if err != nil {
 			return err
 		}
-		writing.Lock()
-		defer writing.Unlock()
 		for _, r := range records {
 			if err := w.Write(r); err != nil {
 				return err

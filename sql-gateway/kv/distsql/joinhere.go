@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -95,7 +96,7 @@ func fieldsOf(list []*tipb.Executor, ctx *expr.Context) ([]*tipb.FieldType, erro
 // deliverAll puts the batches of op into a stream, reports the warnings of x, and closes op.
 func (s *selector) deliverAll(op executor.Operator, x *expr.Context, out *stream) (err error) {
 	defer func() { err = errors.Join(err, op.Close()) }()
-	if err = executor.EachBatch(s.ctx, op, func(b executor.Batch) error { return s.deliver(b, out) }); err == nil {
+	if err = executor.EachBatch(s.ctx, op, func(b executor.Batch) error { return s.enqueue(column.Compact(b), out) }); err == nil {
 		s.warn(x.Warnings.List)
 	}
 	return err

@@ -170,7 +170,7 @@ var errNotFew = errors.New("more rows than expected")
 // fewBytes is how much runHere keeps, and how much a statement reads or holds without admission.
 const fewBytes = 1 << 20
 
-// keep is deliver for runHere.
+// keep is enqueue for runHere.
 func (s *selector) keep(b executor.Batch, out *stream) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -328,12 +328,7 @@ func (s *selector) ask(bo *kvclient.Backoff, t kvclient.Task, out *stream) (rest
 	return nil, s.finish(resp)
 }
 
-// deliver copies a batch, which is the store's, and queues it.
-func (s *selector) deliver(b executor.Batch, out *stream) error {
-	return s.enqueue(column.Compact(b), out)
-}
-
-// enqueue is deliver for a dense batch that belongs to the gateway.
+// enqueue queues a dense batch that belongs to the gateway.
 func (s *selector) enqueue(own executor.Batch, out *stream) error {
 	if out.here {
 		return s.keep(own, out)

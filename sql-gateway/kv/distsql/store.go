@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 
@@ -16,21 +15,19 @@ import (
 type Store interface {
 	kvclient.Store
 	Exchanger
-	// Query runs a DAG request and passes each batch to sink. If the store is in this process, the batch is valid only during the
-	// call; column.Compact makes a copy to retain. Otherwise it is dense and belongs to sink. sink may be called concurrently. given
-	// holds the broadcast build sides of the plan's receivers, in plan order.
+	// Query runs a DAG request and passes each batch to sink, from one goroutine. The batch is dense and belongs to sink. given holds
+	// the broadcast build sides of the plan's receivers, in plan order.
 	//
 	// The response carries region_error, locked or other_error. Its data is a tipb.SelectResponse without chunks: the error,
 	// warnings and execution summaries. Region errors and locks are reported before the first batch.
 	//
 	// An error from sink stops the query and is returned. executor.ErrNoRoom means that the store has no room for the broadcast
 	// rows. An interrupted call may return a response together with its error. The range of that response is the one covered by the
-	// batches delivered so far. A store in another process also reports that range to the dag.Progress of ctx, and calls sink from one
-	// goroutine.
+	// batches delivered so far. A store in another process also reports that range to the dag.Progress of ctx.
 	Query(
 		ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink func(executor.Batch) error,
 	) (*coprocessor.Response, error)
-	// ScanFiles is Query for a dag.RequestFiles. Its batches are always dense, and belong to sink.
+	// ScanFiles is Query for a dag.RequestFiles.
 	ScanFiles(
 		ctx context.Context, req *coprocessor.Request, given []*executor.Broadcast, sink func(executor.Batch) error,
 	) (*coprocessor.Response, error)
@@ -54,22 +51,14 @@ func (s *selector) call(out *stream) kvclient.Call {
 		}
 		// A store in this process does not die alone, so its rows are final at once.
 		var sink struct {
-			gotBatch atomic.Bool
-			err      atomic.Pointer[error]
+			gotBatch bool
+			err      error
 		}
 		resp, err = store.Query(ctx, req, s.given(req.Ranges), func(b executor.Batch) error {
-			sink.gotBatch.Store(true)
-			err := s.deliver(b, out)
-			if err != nil {
-				sink.err.CompareAndSwap(nil, new(err))
-			}
-			return err
+			sink.gotBatch, sink.err = true, s.enqueue(b, out)
+			return sink.err
 		})
-		var first error
-		if p := sink.err.Load(); p != nil {
-			first = *p
-		}
-		return resp, sink.gotBatch.Load(), permanentIf(first, err)
+		return resp, sink.gotBatch, permanentIf(sink.err, err)
 	}
 }
 
