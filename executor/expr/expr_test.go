@@ -127,3 +127,8 @@ func TestJSONCondition(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []int32{1, 3}, rows)
 }
+
+func TestMisspeltSignatureName(t *testing.T) {
+	register := func() { addNamed(functions{}, "PlusInteger", function{}) }
+	require.PanicsWithValue(t, "expr: no signature is named PlusInteger", register)
+}

@@ -73,10 +73,7 @@ func extremeRow(sign int, order func(j, k int) orderFn) rowFn {
 				best = j
 			}
 		}
-		if !f.out.copyRow(i, f.a[best]) {
-			return outOfRange("DECIMAL", "%s", f.a[best].dec(i))
-		}
-		return nil
+		return f.putCopy(i, f.a[best])
 	}
 }
 

@@ -24,11 +24,8 @@ func logicFunctions() functions {
 		tipb.ScalarFuncSig_UnaryMinusReal:    {spec: "r:r", total: true, row: unaryMinusReal},
 		tipb.ScalarFuncSig_UnaryMinusDecimal: {spec: "d:d", row: unaryMinusDecimal},
 	}
-	for letter, sig := range map[string]tipb.ScalarFuncSig{
-		"i": tipb.ScalarFuncSig_UnaryNotInt, "r": tipb.ScalarFuncSig_UnaryNotReal,
-		"d": tipb.ScalarFuncSig_UnaryNotDecimal, "j": tipb.ScalarFuncSig_UnaryNotJSON,
-	} {
-		out[sig] = function{spec: letter + ":i", row: truthRow(false), build: buildNot}
+	for typ, letter := range map[string]string{"Int": "i", "Real": "r", "Decimal": "d", "JSON": "j"} {
+		addNamed(out, "UnaryNot"+typ, function{spec: letter + ":i", row: truthRow(false), build: buildNot})
 	}
 	addTruthTests(out)
 	for typ, letter := range sigTypes {

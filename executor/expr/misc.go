@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"net/netip"
 	"strconv"
+	"strings"
 
 	"github.com/pingcap/tipb/go-tipb"
 )
@@ -21,17 +22,9 @@ func miscFunctions() functions {
 		tipb.ScalarFuncSig_IsIPv4Compat: {spec: "s:i", nulls: true, row: testRow(isIPv4Compat)},
 		tipb.ScalarFuncSig_IsIPv4Mapped: {spec: "s:i", nulls: true, row: testRow(isIPv4Mapped)},
 	}
-	for letter, sig := range map[string]tipb.ScalarFuncSig{
-		"i": tipb.ScalarFuncSig_IntAnyValue, "r": tipb.ScalarFuncSig_RealAnyValue, "d": tipb.ScalarFuncSig_DecimalAnyValue,
-		"s": tipb.ScalarFuncSig_StringAnyValue, "t": tipb.ScalarFuncSig_TimeAnyValue,
-		"u": tipb.ScalarFuncSig_DurationAnyValue, "j": tipb.ScalarFuncSig_JSONAnyValue,
-	} {
-		out[sig] = function{spec: letter + ":" + letter, row: func(f *frame, i int) error {
-			if !f.out.copyRow(i, f.a[0]) {
-				return outOfRange("DECIMAL", "%s", f.a[0].dec(i))
-			}
-			return nil
-		}}
+	anyValue := func(f *frame, i int) error { return f.putCopy(i, f.a[0]) }
+	for typ, letter := range sigTypes {
+		addNamed(out, strings.Replace(typ, "Json", "JSON", 1)+"AnyValue", function{spec: letter + ":" + letter, row: anyValue})
 	}
 	return out
 }

@@ -27,6 +27,15 @@ type function struct {
 // functions is one family's table.
 type functions map[tipb.ScalarFuncSig]function
 
+// addNamed registers a signature by its name. It panics if the protocol has no such name, which fails every test of the package.
+func addNamed(out functions, name string, fn function) {
+	sig, ok := tipb.ScalarFuncSig_value[name]
+	if !ok {
+		panic("expr: no signature is named " + name)
+	}
+	out[tipb.ScalarFuncSig(sig)] = fn
+}
+
 // sigTypes maps the names that types have in tipb's signatures, such as LTInt and IntIsNull, to their letters in a spec.
 var sigTypes = map[string]string{"Int": "i", "Real": "r", "Decimal": "d", "String": "s", "Time": "t", "Duration": "u", "Json": "j"}
 

@@ -77,6 +77,14 @@ func (f *frame) put(i int, s []byte) error {
 	return nil
 }
 
+// putCopy stores row i of src. A decimal that does not fit is an error.
+func (f *frame) putCopy(i int, src *vec) error {
+	if !f.out.copyRow(i, src) {
+		return outOfRange("DECIMAL", "%s", src.dec(i))
+	}
+	return nil
+}
+
 // putAppended stores what has been appended to f.out.data. data is the result of the appending.
 func (f *frame) putAppended(i int, data []byte) error {
 	f.out.data = data

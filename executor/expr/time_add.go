@@ -40,13 +40,6 @@ func dateAddFunctions() functions {
 	return out
 }
 
-// addNamed registers a signature by its name, if the protocol has it.
-func addNamed(out functions, name string, fn function) {
-	if sig, ok := tipb.ScalarFuncSig_value[name]; ok {
-		out[tipb.ScalarFuncSig(sig)] = fn
-	}
-}
-
 // dateAdd is DATE_ADD or DATE_SUB for dates of one evaluation type.
 type dateAdd struct {
 	sub  bool
