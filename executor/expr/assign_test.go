@@ -41,12 +41,12 @@ var assignTexts = []string{
 }
 
 func intChild(n int64) *tipb.Expr {
-	return &tipb.Expr{Tp: tipb.ExprType_Int64, Val: memcmp.AppendInt64(nil, n), FieldType: nullTypes[etInt]}
+	return &tipb.Expr{Tp: tipb.ExprType_Int64, Val: memcmp.AppendInt64(nil, n), FieldType: etypes[etInt].null}
 }
 
 func assignCall(arg *tipb.Expr, to *tipb.FieldType) *tipb.Expr {
 	e := call(SigAssign, to)
-	e.Children = []*tipb.Expr{arg, {Tp: tipb.ExprType_String, Val: []byte("x"), FieldType: nullTypes[etString]}}
+	e.Children = []*tipb.Expr{arg, {Tp: tipb.ExprType_String, Val: []byte("x"), FieldType: etypes[etString].null}}
 	return e
 }
 
@@ -102,13 +102,13 @@ func exactText(d datum.Datum, ft *tipb.FieldType) string {
 	case datum.Null:
 		return "NULL"
 	case datum.Float64:
-		ft = nullTypes[etReal]
+		ft = etypes[etReal].null
 	}
 	return string(d.AppendText(nil, ft))
 }
 
 func TestMalformedInlinedCalls(t *testing.T) {
-	bigint := nullTypes[etInt]
+	bigint := etypes[etInt].null
 	with := func(sig tipb.ScalarFuncSig, children ...*tipb.Expr) *tipb.Expr {
 		e := call(sig, bigint)
 		e.Children = children
@@ -121,11 +121,11 @@ func TestMalformedInlinedCalls(t *testing.T) {
 		"not one of the 1":              with(SigInlinedCall, name, mode, arg, with(SigParameter, intChild(1))),
 		"not one of the 0":              with(SigParameter, intChild(0)),
 		"parameter with 0 arguments":    with(SigInlinedCall, name, mode, arg, with(SigParameter)),
-		"does not have the call's type": with(SigInlinedCall, name, mode, assignCall(intChild(1), nullTypes[etReal])),
+		"does not have the call's type": with(SigInlinedCall, name, mode, assignCall(intChild(1), etypes[etReal].null)),
 		"is not a constant":             with(SigAssign, colRef(0), with(tipb.ScalarFuncSig_HexIntArg, colRef(0))),
 	} {
 		if e.Sig == SigAssign {
-			e.Children[1].FieldType = nullTypes[etString]
+			e.Children[1].FieldType = etypes[etString].null
 		}
 		_, err := Compile(e, []*tipb.FieldType{bigint}, nil)
 		require.ErrorContains(t, err, message)

@@ -111,8 +111,7 @@ func (c *compiler) call(e *tipb.Expr, depth int) (node, error) {
 			return nil, err
 		}
 		sole = mergeSoleColumn(sole, c.sole)
-		want, _ := fn.letter(k, len(e.Children))
-		if site.args[k], err = coerce(arg, want); err != nil {
+		if site.args[k], err = coerce(arg, fn.letter(k)); err != nil {
 			return nil, fmt.Errorf("expr: argument %d of %s: %w", k+1, e.Sig, err)
 		}
 	}
@@ -190,18 +189,6 @@ func resultFits(want etype, ft *tipb.FieldType) bool {
 	return want == etAny || evalType(ft) == want && !isEnum(ft)
 }
 
-var nullTypes = map[etype]*tipb.FieldType{
-	etInt:      {Tp: column.TypeLongLong, Flen: 20},
-	etReal:     {Tp: column.TypeDouble, Flen: -1, Decimal: -1},
-	etDecimal:  {Tp: column.TypeDecimal, Flen: 1},
-	etString:   {Tp: column.TypeVarString, Collate: -63},
-	etTime:     {Tp: column.TypeDatetime},
-	etDuration: {Tp: column.TypeDuration},
-	etJSON:     {Tp: column.TypeJSON},
-	etVector:   {Tp: column.TypeVector},
-	etFloats:   column.VectorType(0),
-}
-
 // coerce fits an argument to the evaluation type that a function wants. Types must agree but for what MySQL does without
 // a cast: NULL has every type, ENUM and SET are numbers where numbers and names where strings are wanted.
 func coerce(n node, want etype) (node, error) {
@@ -210,7 +197,7 @@ func coerce(n node, want etype) (node, error) {
 	case want == etAny:
 		return n, nil
 	case ft.Tp == column.TypeNull || isNullConst(n) && have != want:
-		return newConst(nullTypes[want]), nil
+		return newConst(etypes[want].null), nil
 	case want == etFloats && column.IsVector(ft):
 		return n, nil
 	case want == etFloats && have == etVector:
@@ -220,9 +207,9 @@ func coerce(n node, want etype) (node, error) {
 	case isEnum(ft) && want == etInt:
 		return asNumber(n), nil
 	case isEnum(ft):
-		return nil, fmt.Errorf("fieldType is ENUM or SET, want %s", etypeNames[want])
+		return nil, fmt.Errorf("fieldType is ENUM or SET, want %s", etypes[want].name)
 	case have != want:
-		return nil, fmt.Errorf("fieldType.tp is %d, %s; want %s", ft.Tp, etypeNames[have], etypeNames[want])
+		return nil, fmt.Errorf("fieldType.tp is %d, %s; want %s", ft.Tp, etypes[have].name, etypes[want].name)
 	}
 	return n, nil
 }

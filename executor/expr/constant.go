@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -15,38 +16,42 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// constantTypes are the types of constants that come without one.
-var constantTypes = map[tipb.ExprType]*tipb.FieldType{
-	tipb.ExprType_Null:          {Tp: column.TypeNull},
-	tipb.ExprType_Int64:         {Tp: column.TypeLongLong, Flen: 20},
-	tipb.ExprType_Uint64:        {Tp: column.TypeLongLong, Flen: 20, Flag: column.FlagUnsigned},
-	tipb.ExprType_Float32:       {Tp: column.TypeFloat, Flen: -1, Decimal: -1},
-	tipb.ExprType_Float64:       {Tp: column.TypeDouble, Flen: -1, Decimal: -1},
-	tipb.ExprType_String:        {Tp: column.TypeVarString, Flen: -1, Collate: -63},
-	tipb.ExprType_Bytes:         {Tp: column.TypeVarString, Flen: -1, Collate: -63},
-	tipb.ExprType_MysqlBit:      {Tp: column.TypeBit, Flen: 64, Flag: column.FlagUnsigned},
-	tipb.ExprType_MysqlDecimal:  {Tp: column.TypeDecimal, Flen: -1, Decimal: -1},
-	tipb.ExprType_MysqlDuration: {Tp: column.TypeDuration, Decimal: 6},
-	tipb.ExprType_MysqlTime:     {Tp: column.TypeDatetime, Decimal: 6},
-	tipb.ExprType_MysqlJson:     {Tp: column.TypeJSON},
+// constantKinds has the evaluation type that each kind of constant is for, and the type of those that may come without one.
+var constantKinds = map[tipb.ExprType]struct {
+	class etype
+	ft    *tipb.FieldType
+}{
+	tipb.ExprType_Null:          {etAny, &tipb.FieldType{Tp: column.TypeNull}},
+	tipb.ExprType_Int64:         {etInt, &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}},
+	tipb.ExprType_Uint64:        {etInt, &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20, Flag: column.FlagUnsigned}},
+	tipb.ExprType_Float32:       {etReal, &tipb.FieldType{Tp: column.TypeFloat, Flen: -1, Decimal: -1}},
+	tipb.ExprType_Float64:       {etReal, &tipb.FieldType{Tp: column.TypeDouble, Flen: -1, Decimal: -1}},
+	tipb.ExprType_String:        {etString, &tipb.FieldType{Tp: column.TypeVarString, Flen: -1, Collate: -63}},
+	tipb.ExprType_Bytes:         {etString, &tipb.FieldType{Tp: column.TypeVarString, Flen: -1, Collate: -63}},
+	tipb.ExprType_MysqlBit:      {etInt, &tipb.FieldType{Tp: column.TypeBit, Flen: 64, Flag: column.FlagUnsigned}},
+	tipb.ExprType_MysqlDecimal:  {etDecimal, &tipb.FieldType{Tp: column.TypeDecimal, Flen: -1, Decimal: -1}},
+	tipb.ExprType_MysqlDuration: {etDuration, &tipb.FieldType{Tp: column.TypeDuration, Decimal: 6}},
+	tipb.ExprType_MysqlTime:     {etTime, &tipb.FieldType{Tp: column.TypeDatetime, Decimal: 6}},
+	tipb.ExprType_MysqlJson:     {etJSON, &tipb.FieldType{Tp: column.TypeJSON}},
+	tipb.ExprType_MysqlEnum:     {etInt, nil},
+	tipb.ExprType_MysqlSet:      {etInt, nil},
+	tipb.ExprType_MysqlHex:      {etString, nil},
 
-	tipb.ExprType_TiDBVectorFloat32: {Tp: column.TypeVector},
+	tipb.ExprType_TiDBVectorFloat32: {etVector, &tipb.FieldType{Tp: column.TypeVector}},
 }
 
 // constant decodes the constant e (protocol notes 7.2). The kind of constant must agree with the field type. A TIMESTAMP
 // travels in UTC and is brought to the session's zone.
 func (cc *compiler) constant(e *tipb.Expr) (node, error) {
-	ft := e.FieldType
-	if ft == nil {
-		ft = constantTypes[e.Tp]
-	}
+	kind, known := constantKinds[e.Tp]
+	ft := cmp.Or(e.FieldType, kind.ft)
 	if ft == nil {
 		return nil, &UnsupportedError{What: "expression of kind " + e.Tp.String()}
 	}
 	if e.Tp == tipb.ExprType_Null {
 		return newConst(ft), nil
 	}
-	if _, ok := constantClasses[e.Tp]; !ok {
+	if !known {
 		return nil, &UnsupportedError{What: "constant of kind " + e.Tp.String()}
 	}
 	if ft.Tp == column.TypeDecimal && e.Tp == tipb.ExprType_MysqlDecimal {
@@ -70,26 +75,6 @@ func (cc *compiler) constant(e *tipb.Expr) (node, error) {
 	return c, nil
 }
 
-// constantClasses are the evaluation types that the kinds of constants are for.
-var constantClasses = map[tipb.ExprType]etype{
-	tipb.ExprType_Int64:         etInt,
-	tipb.ExprType_Uint64:        etInt,
-	tipb.ExprType_MysqlEnum:     etInt,
-	tipb.ExprType_MysqlSet:      etInt,
-	tipb.ExprType_MysqlBit:      etInt,
-	tipb.ExprType_MysqlTime:     etTime,
-	tipb.ExprType_MysqlDuration: etDuration,
-	tipb.ExprType_Float32:       etReal,
-	tipb.ExprType_Float64:       etReal,
-	tipb.ExprType_String:        etString,
-	tipb.ExprType_Bytes:         etString,
-	tipb.ExprType_MysqlHex:      etString,
-	tipb.ExprType_MysqlJson:     etJSON,
-	tipb.ExprType_MysqlDecimal:  etDecimal,
-
-	tipb.ExprType_TiDBVectorFloat32: etVector,
-}
-
 var (
 	errMismatch = errors.New("value and type do not agree")
 	errShort    = errors.New("value is too short")
@@ -103,7 +88,7 @@ func (c *constNode) decode(kind tipb.ExprType, val []byte) error {
 		class = etInt
 	}
 	switch {
-	case class != constantClasses[kind]:
+	case class != constantKinds[kind].class:
 		return errMismatch
 	case class == etString:
 		c.setBytes(val)

@@ -78,7 +78,7 @@ func (f *Filter) add(n node) {
 func newCondition(n node) condition {
 	c := condition{node: n}
 	if evalType(n.typ()) == etJSON { // true unless it is the number 0
-		c.node = newUnary(&function{spec: "j:i", row: truthRow(true)}, nullTypes[etInt], n)
+		c.node = newUnary(&function{spec: "j:i", row: truthRow(true)}, etypes[etInt].null, n)
 	}
 	if s, ok := n.(interface{ selector() selectFn }); ok {
 		c.sel = s.selector()

@@ -96,7 +96,7 @@ func TestEverySignature(t *testing.T) {
 				for variant := range 4 {
 					e := call(sig, rt)
 					for k := range n {
-						l, _ := fn.letter(k, n)
+						l := fn.letter(k)
 						cols := byLetter[l]
 						if l == etAny {
 							cols = []int{0, 6, 10, 3}

@@ -225,7 +225,7 @@ func (f testedFunction) typeLists() (lists []string) {
 		for _, anything := range []string{"ss", "js", "sj", "jj", "ii"} {
 			letters := make([]byte, n)
 			for k := range letters {
-				letter, _ := f.letter(k, n)
+				letter := f.letter(k)
 				if letters[k] = byte(letter); letter == etAny {
 					letters[k] = anything[k%2]
 				}

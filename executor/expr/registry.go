@@ -5,6 +5,8 @@ import (
 	"sync"
 
 	"github.com/pingcap/tipb/go-tipb"
+
+	"github.com/scree-db/scree/codec/column"
 )
 
 // function describes how a signature is evaluated: by build if it is set, else by row or by bind.
@@ -78,28 +80,28 @@ const (
 	etAny      etype = 'x' // of an argument that the function itself looks at
 )
 
-// etypeNames name the types in error messages.
-var etypeNames = map[etype]string{
-	etInt:      "an integer",
-	etReal:     "a floating-point number",
-	etDecimal:  "a decimal",
-	etString:   "a string",
-	etTime:     "a date or datetime",
-	etDuration: "a time",
-	etJSON:     "JSON",
-	etVector:   "a vector",
-	etFloats:   "a vector",
+// etypes has the name of each type in error messages, and the field type of its NULL.
+var etypes = map[etype]struct {
+	name string
+	null *tipb.FieldType
+}{
+	etInt:      {"an integer", &tipb.FieldType{Tp: column.TypeLongLong, Flen: 20}},
+	etReal:     {"a floating-point number", &tipb.FieldType{Tp: column.TypeDouble, Flen: -1, Decimal: -1}},
+	etDecimal:  {"a decimal", &tipb.FieldType{Tp: column.TypeDecimal, Flen: 1}},
+	etString:   {"a string", &tipb.FieldType{Tp: column.TypeVarString, Collate: -63}},
+	etTime:     {"a date or datetime", &tipb.FieldType{Tp: column.TypeDatetime}},
+	etDuration: {"a time", &tipb.FieldType{Tp: column.TypeDuration}},
+	etJSON:     {"JSON", &tipb.FieldType{Tp: column.TypeJSON}},
+	etVector:   {"a vector", &tipb.FieldType{Tp: column.TypeVector}},
+	etFloats:   {"a vector", column.VectorType(0)},
 }
 
-// letter is the type of argument k of n; ok is false where the spec has no such argument.
-func (f *function) letter(k, n int) (_ etype, ok bool) {
-	if k >= n || !f.accepts(n) {
-		return 0, false
-	}
+// letter is the type of argument k of a call that the spec accepts.
+func (f *function) letter(k int) etype {
 	args, _, _ := strings.Cut(f.spec, ":")
 	must, may, _ := strings.Cut(strings.TrimSuffix(args, "*"), "?")
 	letters := must + may
-	return etype(letters[min(k, len(letters)-1)]), true
+	return etype(letters[min(k, len(letters)-1)])
 }
 
 func (f *function) result() etype { return etype(f.spec[len(f.spec)-1]) }

@@ -101,9 +101,8 @@ func buildSpatial(s *callSite) (node, error) {
 		return nil, fmt.Errorf("expr: %s with %d arguments and a result of type %d", name, len(call.args), s.expr.FieldType.Tp)
 	}
 	for k, arg := range call.args {
-		want, _ := call.fn.letter(k, len(call.args))
 		var err error
-		if call.args[k], err = coerce(arg, want); err != nil {
+		if call.args[k], err = coerce(arg, call.fn.letter(k)); err != nil {
 			return nil, fmt.Errorf("expr: argument %d of %s: %w", k+1, name, err)
 		}
 	}
