@@ -148,6 +148,13 @@ func (s *callSite) plainCall(fn *function, args ...node) (node, error) {
 	return n, nil
 }
 
+// rowCall makes the node of a call for which a build has chosen the row function and its arguments.
+func (s *callSite) rowCall(row rowFn, args []node) (node, error) {
+	fn := *s.fn
+	fn.row = row
+	return s.plainCall(&fn, args...)
+}
+
 // foldedBytesMax is the longest constant worth keeping in place of the call that makes it.
 const foldedBytesMax = 64 << 10
 

@@ -33,7 +33,7 @@ type condition struct {
 // in.sel itself.
 type selectFn func(in *input, dst []int32) ([]int32, error)
 
-// NewFilter compiles conditions.
+// NewFilter compiles conditions. It takes them apart, and drops the parts that are constant.
 func NewFilter(conds []*tipb.Expr, input []*tipb.FieldType, ctx *Context) (*Filter, error) {
 	f := &Filter{}
 	for _, e := range conds {
@@ -41,7 +41,13 @@ func NewFilter(conds []*tipb.Expr, input []*tipb.FieldType, ctx *Context) (*Filt
 		if err != nil {
 			return nil, err
 		}
-		f.add(n)
+		for _, part := range splitLogic(nil, n, logicAnd) {
+			if c, ok := part.(*constNode); ok {
+				f.never = f.never || !truthAt(&c.out, 0)
+			} else {
+				f.conds = append(f.conds, newCondition(part))
+			}
+		}
 	}
 	kernels := ctx.Enabled(optimization.SelectionKernels)
 	if kernels {
@@ -56,22 +62,6 @@ func NewFilter(conds []*tipb.Expr, input []*tipb.FieldType, ctx *Context) (*Filt
 		optimization.SelectionKernels.Applied()
 	}
 	return f, nil
-}
-
-// add takes the condition n apart and drops it if it is constant.
-func (f *Filter) add(n node) {
-	switch n := n.(type) {
-	case *logicNode:
-		if n.op == logicAnd {
-			f.add(n.left)
-			f.add(n.right)
-			return
-		}
-	case *constNode:
-		f.never = f.never || !truthAt(&n.out, 0)
-		return
-	}
-	f.conds = append(f.conds, newCondition(n))
 }
 
 // newCondition readies n for use as a condition.

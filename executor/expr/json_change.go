@@ -38,14 +38,6 @@ func buildPairs(first, group string, row rowFn) func(s *callSite) (node, error) 
 	}
 }
 
-// rowCall makes the node of a call for which a build has chosen the row function and its arguments.
-func (s *callSite) rowCall(row rowFn, args []node) (node, error) {
-	call, fn := *s, *s.fn
-	fn.build, fn.row = nil, row
-	call.fn, call.args = &fn, args
-	return call.node()
-}
-
 // parseSteps parses a path without wildcards.
 func parseSteps(text []byte) ([]value.JSONSelector, error) {
 	path, err := parseDefinitePath(text)

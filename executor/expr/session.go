@@ -85,19 +85,20 @@ func sessionCallRow(f *frame, i int) error {
 	if err != nil {
 		return err
 	}
+	out, err := s.Call(string(f.a[0].str(i)), f.datumArgs(i))
+	if err != nil {
+		return err
+	}
+	return f.out.setDatum(i, out)
+}
+
+// datumArgs returns copies of the arguments after the first, which names what is called.
+func (f *frame) datumArgs(i int) []datum.Datum {
 	args := make([]datum.Datum, len(f.a)-1)
 	for k := range args {
 		args[k] = datumAt(f.a[k+1], f.args[k+1], i)
 	}
-	out, err := s.Call(string(f.a[0].str(i)), args)
-	switch {
-	case err != nil:
-		return err
-	case out.IsNull():
-		return f.setNull(i)
-	}
-	f.out.i64[i] = out.Int64()
-	return nil
+	return args
 }
 
 // datumAt returns a copy of the value in row i.

@@ -1,6 +1,8 @@
 package expr
 
 import (
+	"slices"
+
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -24,11 +26,7 @@ func storedCallRow(f *frame, i int) error {
 	if !ok {
 		return &UnsupportedError{What: "stored functions"}
 	}
-	args, types := make([]datum.Datum, len(f.a)-1), make([]*tipb.FieldType, len(f.a)-1)
-	for k := range args {
-		args[k], types[k] = f.a[k+1].datum(i, f.args[k+1]).Clone(), f.args[k+1]
-	}
-	out, ft, err := funcs.CallStored(string(f.a[0].str(i)), args, types)
+	out, ft, err := funcs.CallStored(string(f.a[0].str(i)), f.datumArgs(i), slices.Clone(f.args[1:]))
 	if err != nil {
 		return err
 	}

@@ -20,11 +20,7 @@ func subqueryRow(f *frame, i int) error {
 	if f.ctx.Subqueries == nil {
 		return &UnsupportedError{What: "a subquery outside of its query"}
 	}
-	args := make([]datum.Datum, len(f.a))
-	for k := range args {
-		args[k] = f.a[k].datum(i, f.args[k]).Clone()
-	}
-	out, err := f.ctx.Subqueries.RunSubquery(int(args[0].Int64()), args[1:])
+	out, err := f.ctx.Subqueries.RunSubquery(int(f.a[0].int(i)), f.datumArgs(i))
 	if err != nil {
 		return err
 	}

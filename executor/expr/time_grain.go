@@ -65,7 +65,7 @@ func (s *callSite) isTrivial() bool {
 func (s *callSite) grain() (g timeGrain, ok bool) {
 	moving := false
 	for k, arg := range s.args {
-		if _, isConst := arg.(*constNode); isConst {
+		if !varies(arg) {
 			continue
 		}
 		own, known := s.grains[s.expr.Children[k]]
@@ -106,10 +106,7 @@ func (s *callSite) ignoredBits() (bits int, ok bool) {
 	case tipb.ScalarFuncSig_CastTimeAsTime:
 		return value.DayBits, s.expr.FieldType.Tp == column.TypeDate
 	case tipb.ScalarFuncSig_TimestampDiff:
-		return value.DayBits, !slices.ContainsFunc(s.args, func(a node) bool {
-			_, isConst := a.(*constNode)
-			return !isConst && a.typ().Tp != column.TypeDate
-		})
+		return value.DayBits, !slices.ContainsFunc(s.args, func(a node) bool { return varies(a) && a.typ().Tp != column.TypeDate })
 	case tipb.ScalarFuncSig_Hour:
 		return value.HourBits, true
 	case tipb.ScalarFuncSig_Minute:
