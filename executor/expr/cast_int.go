@@ -44,9 +44,13 @@ func fsp(ft *tipb.FieldType) int { return int(min(max(ft.Decimal, 0), value.MaxF
 // castIntAsInt changes the sign's meaning and keeps the bits, as CAST does. No CAST is to a type of fewer than 64 bits: that is how a
 // column stores the value, the nearest one that it can have.
 func castIntAsInt(f *frame, i int) error {
-	f.out.i64[i] = f.a[0].int(i)
-	if bits := narrowBits(f.expr.FieldType.Tp); bits > 0 {
-		f.out.i64[i] = nearestOf(f.out.i64[i], bits, column.IsUnsigned(f.expr.FieldType), f.a[0].kind == column.Uint64)
+	switch bits := narrowBits(f.expr.FieldType.Tp); {
+	case bits == 0:
+		f.out.i64[i] = f.a[0].int(i)
+	case column.IsUnsigned(f.expr.FieldType):
+		f.out.i64[i] = f.a[0].clamped(i, 0, 1<<bits-1)
+	default:
+		f.out.i64[i] = f.a[0].clamped(i, -1<<(bits-1), 1<<(bits-1)-1)
 	}
 	return nil
 }
@@ -64,18 +68,6 @@ func narrowBits(tp int32) uint8 {
 		return 32
 	}
 	return 0
-}
-
-// nearestOf is the integer of so many bits that is nearest to v, whose bits are those of an unsigned one if from is set.
-func nearestOf(v int64, bits uint8, unsigned, from bool) int64 {
-	lo, hi := int64(-1)<<(bits-1), int64(1)<<(bits-1)-1
-	if unsigned {
-		lo, hi = 0, int64(1)<<bits-1
-	}
-	if from && v < 0 {
-		return hi
-	}
-	return min(max(v, lo), hi)
 }
 
 // intAsReal is the integer at row i as a float.

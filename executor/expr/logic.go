@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"math"
 	"sync"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -68,19 +67,13 @@ func truthRow(want bool) rowFn {
 }
 
 func unaryMinusInt(f *frame, i int) error {
-	x := f.a[0].int(i)
-	unsigned := f.a[0].kind == column.Uint64
-	if unsigned && uint64(x) > 1<<63 {
-		return outOfRange("BIGINT", "-%d", uint64(x))
+	switch abs, negative := f.a[0].magnitude(i); {
+	case abs > 1<<63:
+		return outOfRange("BIGINT", "-%d", abs)
+	case abs == 1<<63 && negative && f.out.kind != column.Uint64:
+		return outOfRange("BIGINT", "-(-%d)", abs)
 	}
-	if !unsigned && x == math.MinInt64 {
-		if f.out.kind == column.Uint64 {
-			f.out.i64[i] = x
-			return nil
-		}
-		return outOfRange("BIGINT", "-(%d)", x)
-	}
-	f.out.i64[i] = -x
+	f.out.i64[i] = -f.a[0].int(i)
 	return nil
 }
 

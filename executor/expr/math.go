@@ -15,7 +15,7 @@ import (
 
 func mathFunctions() functions {
 	return functions{
-		tipb.ScalarFuncSig_Sqrt:      {spec: "r:r", bind: bindUnaryReal(math.Sqrt, domainRow(math.Sqrt, isNotNegative))},
+		tipb.ScalarFuncSig_Sqrt:      {spec: "r:r", bind: bindUnaryReal(math.Sqrt, domainRow(math.Sqrt, 0, math.Inf(1)))},
 		tipb.ScalarFuncSig_Exp:       {spec: "r:r", bind: bindUnaryReal(exactExp, finiteRow("exp", exactExp))},
 		tipb.ScalarFuncSig_Log1Arg:   {spec: "r:r", bind: bindUnaryReal(exactLog, logRow(exactLog))},
 		tipb.ScalarFuncSig_Log2:      {spec: "r:r", row: logRow(exactLog2)},
@@ -27,8 +27,8 @@ func mathFunctions() functions {
 		tipb.ScalarFuncSig_Cos:       {spec: "r:r", row: finiteRow("cos", exactCos)},
 		tipb.ScalarFuncSig_Tan:       {spec: "r:r", row: finiteRow("tan", exactTan)},
 		tipb.ScalarFuncSig_Cot:       {spec: "r:r", row: finiteRow("cot", func(x float64) float64 { return 1 / exactTan(x) })},
-		tipb.ScalarFuncSig_Asin:      {spec: "r:r", row: domainRow(exactAsin, withinOne)},
-		tipb.ScalarFuncSig_Acos:      {spec: "r:r", row: domainRow(exactAcos, withinOne)},
+		tipb.ScalarFuncSig_Asin:      {spec: "r:r", row: domainRow(exactAsin, -1, 1)},
+		tipb.ScalarFuncSig_Acos:      {spec: "r:r", row: domainRow(exactAcos, -1, 1)},
 		tipb.ScalarFuncSig_Atan1Arg:  {spec: "r:r", row: finiteRow("atan", exactAtan)},
 		tipb.ScalarFuncSig_Atan2Args: {spec: "rr:r", row: atan2Row},
 		tipb.ScalarFuncSig_Degrees:   {spec: "r:r", row: finiteRow("degrees", func(x float64) float64 { return x * (180 / math.Pi) })},
@@ -105,20 +105,16 @@ func finiteRow(name string, fn func(float64) float64) rowFn {
 	}
 }
 
-// domainRow is NULL outside of the function's domain.
-func domainRow(fn func(float64) float64, within func(float64) bool) rowFn {
+// domainRow is NULL outside of the function's domain, which is [lo, hi].
+func domainRow(fn func(float64) float64, lo, hi float64) rowFn {
 	return func(f *frame, i int) error {
 		x := f.a[0].real(i)
-		if !within(x) {
+		if !(x >= lo && x <= hi) {
 			return f.setNull(i)
 		}
 		return f.real(i, fn(x))
 	}
 }
-
-func isNotNegative(x float64) bool { return x >= 0 }
-
-func withinOne(x float64) bool { return x >= -1 && x <= 1 }
 
 // badLog makes row i NULL because of a logarithm of what has none.
 func (f *frame) badLog(i int) error {
@@ -160,15 +156,11 @@ func signRow(f *frame, i int) error {
 }
 
 func absIntRow(f *frame, i int) error {
-	x := f.a[0].int(i)
-	if f.a[0].kind == column.Uint64 || x >= 0 {
-		f.out.i64[i] = x
-		return nil
+	abs, negative := f.a[0].magnitude(i)
+	if negative && abs > math.MaxInt64 {
+		return outOfRange("BIGINT", "abs(-%d)", abs)
 	}
-	if x == math.MinInt64 {
-		return outOfRange("BIGINT", "abs(%d)", x)
-	}
-	f.out.i64[i] = -x
+	f.out.i64[i] = int64(abs)
 	return nil
 }
 
@@ -185,19 +177,12 @@ func decimalMap(fn func(value.Decimal) value.Decimal) rowFn {
 }
 
 // digits is the second argument of ROUND and TRUNCATE, bounded to where it still matters.
-func (f *frame) digits(i int) int {
-	v := f.a[1]
-	n := v.int(i)
-	if v.kind == column.Uint64 && n < 0 || n > 400 {
-		return 400
-	}
-	return int(max(n, -400))
-}
+func (f *frame) digits(i int) int { return int(f.a[1].clamped(i, -400, 400)) }
 
 func roundDecRow(round func(value.Decimal, int) value.Decimal) rowFn {
 	return func(f *frame, i int) error {
-		digits := max(min(f.digits(i), column.MaxScale), -column.MaxPrecision-1)
-		return f.putDec(i, round(f.a[0].dec(i), digits), true)
+		digits := f.a[1].clamped(i, -column.MaxPrecision-1, column.MaxScale)
+		return f.putDec(i, round(f.a[0].dec(i), int(digits)), true)
 	}
 }
 

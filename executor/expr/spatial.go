@@ -8,7 +8,6 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/internal/feature"
 )
@@ -144,10 +143,7 @@ func (c spatialCall) integer(k int, missing int64) int64 {
 	if !c.has(k) {
 		return missing
 	}
-	if n := c.f.a[k].int(c.row); n >= 0 || c.f.a[k].kind != column.Uint64 {
-		return n
-	}
-	return math.MaxInt64
+	return c.f.a[k].clamped(c.row, math.MinInt64, math.MaxInt64)
 }
 
 // srid returns the optional argument k, or 0.

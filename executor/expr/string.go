@@ -124,18 +124,7 @@ func (f *frame) wrongValue(i int, kind string, arg []byte, function string) erro
 }
 
 // count clamps the integer at row i of argument k to a length: below 0 is 0.
-func (f *frame) count(k, i int) int {
-	v := f.a[k]
-	n := v.int(i)
-	switch {
-	case v.negInt(i):
-		return 0
-	case n < 0 || n > 1<<31:
-		return 1 << 31
-	default:
-		return int(n)
-	}
-}
+func (f *frame) count(k, i int) int { return int(f.a[k].clamped(i, 0, 1<<31)) }
 
 func asciiRow(f *frame, i int) error {
 	if s := f.a[0].str(i); len(s) > 0 {

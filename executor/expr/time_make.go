@@ -31,13 +31,10 @@ func timeMakers() functions {
 
 // makeTimeRow is MAKETIME(hour, minute, second): minutes and seconds out of range make NULL, hours are clamped.
 func makeTimeRow(f *frame, i int) error {
-	hour, minute, second := f.a[0].uint(i), f.a[1].int(i), f.a[2].real(i)
+	hour, neg := f.a[0].magnitude(i)
+	minute, second := f.a[1].int(i), f.a[2].real(i)
 	if minute < 0 || minute > 59 || !(second >= 0 && second < 60) {
 		return f.setNull(i)
-	}
-	neg := f.a[0].negInt(i)
-	if neg {
-		hour = -hour
 	}
 	return f.putClampedDur(i, value.MakeDuration(neg, int64(min(hour, 839)), minute, 0, int64(math.Round(second*1e6))))
 }

@@ -215,6 +215,15 @@ func (v *vec) str(i int) []byte {
 // negInt reports whether the integer at row i is below zero (never for unsigned kinds).
 func (v *vec) negInt(i int) bool { return v.kind != column.Uint64 && v.i64[i&v.mask] < 0 }
 
+// clamped is the signed or unsigned integer at row i, or the nearest one in [lo, hi].
+func (v *vec) clamped(i int, lo, hi int64) int64 {
+	x := v.int(i)
+	if x < 0 && v.kind == column.Uint64 {
+		return hi
+	}
+	return min(max(x, lo), hi)
+}
+
 // wide is the coefficient at row i of any decimal kind.
 func (v *vec) wide(i int) decimal256.Num {
 	i &= v.mask
