@@ -98,19 +98,16 @@ func textTimeRow(sign int, typ byte) rowFn {
 
 // bindInterval is INTERVAL(x, a, b, ...): how many of the list stand before the first that is greater than x; -1 for NULL.
 func bindInterval(f *frame) (kernel, error) {
-	orders := make([]orderFn, len(f.args))
-	for k := range f.args {
-		var err error
-		if orders[k], err = bindOrder(f, f.args[0], f.args[k]); err != nil {
-			return nil, err
-		}
+	order, err := bindOrder(f, f.args[0], f.args[0]) // the spec gives all arguments one type, which is not decimal
+	if err != nil {
+		return nil, err
 	}
 	return eachRow(func(f *frame, i int) error {
 		if f.a[0].null(i) {
 			return f.setInt(i, -1)
 		}
 		n := 1
-		for n < len(f.a) && (f.a[n].null(i) || orders[n](f.a[0], f.a[n], i) >= 0) {
+		for n < len(f.a) && (f.a[n].null(i) || order(f.a[0], f.a[n], i) >= 0) {
 			n++
 		}
 		return f.setInt(i, n-1)

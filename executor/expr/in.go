@@ -287,9 +287,10 @@ func memberStrings(f *frame, consts []*constNode) (members, error) {
 		return members{}, err
 	}
 	key := keyOf(c)
-	set := make(map[string]struct{}, len(consts))
-	for _, k := range consts {
-		set[string(key(nil, k.out.str(0)))] = struct{}{}
+	set, list := make(map[string]struct{}, len(consts)), make([][]byte, len(consts))
+	for i, k := range consts {
+		list[i] = k.out.str(0)
+		set[string(key(nil, list[i]))] = struct{}{}
 	}
 	var buf []byte
 	test := func(s []byte) bool {
@@ -297,13 +298,7 @@ func memberStrings(f *frame, consts []*constNode) (members, error) {
 		_, ok := set[string(buf)]
 		return ok
 	}
-	prepare := func() rowFilter {
-		list := make([][]byte, len(consts))
-		for i, k := range consts {
-			list[i] = k.out.str(0)
-		}
-		return equalityFilter(c, list...)
-	}
+	prepare := func() rowFilter { return equalityFilter(c, list...) }
 	return members{
 		has:      func(v *vec, i int) bool { return test(v.str(i)) },
 		selector: func(col *columnNode, invert bool) selectFn { return selectFiltered(f.ctx, col, test, invert, prepare) },

@@ -89,16 +89,13 @@ func trailingSpaces(s []byte) int { return len(s) - len(value.TrimSpaces(s)) }
 
 // bindField is the position of the first argument among the others; NULL is at none.
 func bindField(f *frame) (kernel, error) {
-	orders := make([]orderFn, len(f.args))
-	for k := range f.args {
-		var err error
-		if orders[k], err = bindOrder(f, f.args[0], f.args[k]); err != nil {
-			return nil, err
-		}
+	order, err := bindOrder(f, f.args[0], f.args[0]) // the spec gives all arguments one type, which is not decimal
+	if err != nil {
+		return nil, err
 	}
 	return eachRow(func(f *frame, i int) error {
 		for k := 1; k < len(f.a) && !f.a[0].null(i); k++ {
-			if !f.a[k].null(i) && orders[k](f.a[0], f.a[k], i) == 0 {
+			if !f.a[k].null(i) && order(f.a[0], f.a[k], i) == 0 {
 				return f.setInt(i, k)
 			}
 		}
