@@ -30,9 +30,8 @@ func bindToBinary(f *frame) (kernel, error) {
 		return eachRow(copyString), nil
 	}
 	return eachRow(func(f *frame, i int) error {
-		f.out.data, _ = set.AppendEncoded(f.out.data, f.a[0].str(i))
-		f.out.end(i)
-		return nil
+		code, _ := set.AppendEncoded(f.out.data, f.a[0].str(i))
+		return f.putAppended(i, code)
 	}), nil
 }
 
@@ -44,18 +43,15 @@ func bindFromBinary(f *frame) (kernel, error) {
 		return eachRow(fromUTF8), nil
 	}
 	return eachRow(func(f *frame, i int) error {
-		s, from := f.a[0].str(i), len(f.out.data)
+		s := f.a[0].str(i)
 		if rest := len(s) % set.MinLen(); rest != 0 {
 			s = append(make([]byte, set.MinLen()-rest, len(s)+set.MinLen()), s...)
 		}
 		text, ok := set.AppendDecoded(f.out.data, s)
 		if !ok {
-			f.out.data = text[:from]
 			return f.invalidString(i, set.Name, s)
 		}
-		f.out.data = text
-		f.out.end(i)
-		return nil
+		return f.putAppended(i, text)
 	}), nil
 }
 
@@ -64,8 +60,7 @@ func fromUTF8(f *frame, i int) error {
 	if !utf8.Valid(s) {
 		return f.invalidString(i, "utf8mb4", s)
 	}
-	f.out.setStr(i, s)
-	return nil
+	return f.put(i, s)
 }
 
 func (f *frame) invalidString(i int, set string, s []byte) error {

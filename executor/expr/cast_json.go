@@ -61,9 +61,7 @@ func castStringAsJSON(f *frame, i int) error {
 		if err = cmp.Or(meter.finish(), err); err != nil {
 			return f.ctx.invalidArgument(err)
 		}
-		f.out.data = out
-		f.out.end(i)
-		return nil
+		return f.putAppended(i, out)
 	case isBinaryType(f.args[0]) && f.args[0].Tp == column.TypeVarString: // in MySQL's JSON, that type code means text
 		return f.put(i, value.JSONFromOpaque(column.TypeVarchar, s))
 	case isBinaryType(f.args[0]):

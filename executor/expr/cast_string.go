@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"bytes"
 	"math"
 	"strconv"
 	"unicode/utf8"
@@ -110,10 +109,15 @@ func isSpace(c byte) bool { return c == ' ' || c >= '\t' && c <= '\r' }
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-func trimSpaces(s []byte) []byte {
+func trimLeftSpaces(s []byte) []byte {
 	for len(s) > 0 && isSpace(s[0]) {
 		s = s[1:]
 	}
+	return s
+}
+
+func trimSpaces(s []byte) []byte {
+	s = trimLeftSpaces(s)
 	for len(s) > 0 && isSpace(s[len(s)-1]) {
 		s = s[:len(s)-1]
 	}
@@ -218,7 +222,7 @@ func (f *frame) textAsReal(i int, s []byte) error {
 // integer or a decimal is wanted.
 func (f *frame) readReal(s []byte) (float64, error) {
 	x, whole, ok := value.ParseFloat(s)
-	if (!whole || !ok) && len(bytes.TrimLeft(s, " \t\n\v\f\r")) > 0 {
+	if (!whole || !ok) && len(trimLeftSpaces(s)) > 0 {
 		return x, f.notANumber("DOUBLE", s)
 	}
 	return x, nil

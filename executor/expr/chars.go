@@ -25,26 +25,16 @@ const shortPattern = 128
 func (c *chars) mayTry(p []byte) bool { return len(p) <= shortPattern || c.meter.spend(len(p)) }
 
 // newChars gives the characters of a collation; binary makes them bytes whatever the collation.
-func newChars(collation int32, binary bool) (*chars, error) {
-	coll, err := value.CollatorByID(collation)
+func newChars(rules foldRules, binary bool) (*chars, error) {
+	coll, err := value.CollatorByID(rules.collation)
 	if err != nil {
 		return nil, err
 	}
 	c := &chars{binary: binary}
 	if !binary && coll.CaseInsensitive() {
-		c.folder = newFolder(foldRules{collation: collation}, coll)
+		c.folder = newFolder(rules, coll)
 	}
 	return c, nil
-}
-
-// newPatternChars is newChars for LIKE patterns.
-func newPatternChars(collation int32, binary bool) (*chars, error) {
-	c, err := newChars(collation, binary)
-	if err == nil && c.folder != nil {
-		c.folder = newFolder(foldRules{collation: collation, pattern: true}, c.folder.coll)
-		c.folder.like, _ = c.folder.coll.(value.RuneMatcher)
-	}
-	return c, err
 }
 
 // fold returns the folded form of s, which is valid until the next call.
@@ -107,13 +97,10 @@ func (c *chars) position(s, p []byte) int {
 		s, p = c.fold(s), c.pattern
 	}
 	if at := indexOf(s, p); at >= 0 {
-		return c.count(s[:at])
+		return runes(s[:at], c.binary)
 	}
 	return -1
 }
-
-// count is the number of characters.
-func (c *chars) count(s []byte) int { return runes(s, c.binary) }
 
 // runeCount is utf8.RuneCount, which copies any text that is not ASCII. It counts the continuation bytes of valid text,
 // eight at a time.
@@ -132,6 +119,3 @@ func runeCount(s []byte) int {
 	}
 	return utf8.RuneCount(s)
 }
-
-// cut is how many bytes the first n characters take.
-func (c *chars) cut(s []byte, n int) int { return cutAt(s, n, c.binary) }

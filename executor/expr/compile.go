@@ -256,9 +256,7 @@ func newNames(n node) node {
 		if ft.Tp == column.TypeEnum {
 			return f.put(i, []byte(value.EnumName(ft.Elems, num)))
 		}
-		f.out.data = value.AppendSetNames(f.out.data, ft.Elems, num)
-		f.out.end(i)
-		return nil
+		return f.putAppended(i, value.AppendSetNames(f.out.data, ft.Elems, num))
 	}}, out, n)
 }
 

@@ -90,9 +90,7 @@ func textTimeRow(sign int, typ byte) rowFn {
 				best = t
 			}
 		}
-		f.out.data = best.Append(f.out.data, typ, textFsp(best.Micro()))
-		f.out.end(i)
-		return nil
+		return f.putAppended(i, best.Append(f.out.data, typ, textFsp(best.Micro())))
 	}
 }
 

@@ -36,7 +36,7 @@ var foldTables sync.Map
 // foldRules identifies a foldTable.
 type foldRules struct {
 	collation int32
-	pattern   bool
+	pattern   bool // for LIKE patterns
 }
 
 func newFolder(rules foldRules, coll value.Collator) *folder {
@@ -44,7 +44,11 @@ func newFolder(rules foldRules, coll value.Collator) *folder {
 	if !ok {
 		t, _ = foldTables.LoadOrStore(rules, newFoldTable(coll, rules.pattern))
 	}
-	return &folder{foldTable: t.(*foldTable)}
+	f := &folder{foldTable: t.(*foldTable)}
+	if rules.pattern {
+		f.like, _ = f.coll.(value.RuneMatcher)
+	}
+	return f
 }
 
 func newFoldTable(coll value.Collator, pattern bool) *foldTable {

@@ -151,7 +151,7 @@ func bindJSONSearch(f *frame) (kernel, error) {
 	if id >= 0 || value.IsBinary(id) { // the type JSON names the binary collation, but its strings consist of characters
 		id = -46
 	}
-	c, err := newPatternChars(id, false)
+	c, err := newChars(foldRules{collation: id, pattern: true}, false)
 	if err != nil {
 		return nil, err
 	}

@@ -45,7 +45,7 @@ func newLike(s *callSite, ignoreCase bool) (node, error) {
 	if ignoreCase {
 		id = -45 // utf8mb4_general_ci
 	}
-	if n.chars, err = newPatternChars(id, abs32(id) == collationBinary); err != nil {
+	if n.chars, err = newChars(foldRules{collation: id, pattern: true}, abs32(id) == collationBinary); err != nil {
 		return nil, err
 	}
 	n.chars.meter = &workMeter{ctx: n.ctx}

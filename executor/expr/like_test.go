@@ -23,7 +23,7 @@ func TestFoldedSearchMatchesGeneralMatcher(t *testing.T) {
 	alphabet := strings.Split("aÁＡßẞяЯあア😀 _＿\x01\u200b\xff", "")
 	for _, collation := range foldingCollations {
 		rapid.Check(t, func(t *rapid.T) {
-			c, err := newChars(collation, false)
+			c, err := newChars(foldRules{collation: collation}, false)
 			require.NoError(t, err)
 			draw := func(most int, more ...string) []byte {
 				return []byte(strings.Join(rapid.SliceOfN(rapid.SampledFrom(append(more, alphabet...)), 0, most).Draw(t, "text"), ""))
@@ -33,8 +33,8 @@ func TestFoldedSearchMatchesGeneralMatcher(t *testing.T) {
 			for range 30 {
 				text, want := draw(12), -1
 				require.Equal(t, matchParts(text, parts, c), match(text), "%q LIKE %q", text, pattern)
-				for at := c.count(text); at >= 0; at-- {
-					if _, ok := c.prefix(text[c.cut(text, at):], sub); ok {
+				for at := runes(text, c.binary); at >= 0; at-- {
+					if _, ok := c.prefix(text[cutAt(text, at, c.binary):], sub); ok {
 						want = at
 					}
 				}
@@ -50,7 +50,7 @@ func TestSkippingSearchMatchesGeneralMatcher(t *testing.T) {
 		{"a", "Á", "Ａ", "𝐚"}, {"я", "Я"}, {"あ", "ア"}, {"一", "⼀"}, {"😀", "\ufffd", "\xff", "\x80", "\xe4"}, {"O", " "},
 	}
 	for _, collation := range foldingCollations {
-		c, err := newPatternChars(collation, false)
+		c, err := newChars(foldRules{collation: collation, pattern: true}, false)
 		require.NoError(t, err)
 		r, found := rand.New(rand.NewPCG(1, 2)), 0
 		for range 2000 {
@@ -74,7 +74,7 @@ func TestSkippingSearchMatchesGeneralMatcher(t *testing.T) {
 
 // The literal prefix and the search that reject strings early agree with the general matcher.
 func TestLikeWildcardsMatchGeneralMatcher(t *testing.T) {
-	c, err := newChars(-46, false) // utf8mb4_bin
+	c, err := newChars(foldRules{collation: -46}, false) // utf8mb4_bin
 	require.NoError(t, err)
 	rapid.Check(t, func(t *rapid.T) {
 		pattern := []byte(rapid.StringMatching(`([aé_%]|\\_){0,5}`).Draw(t, "pattern"))
@@ -86,7 +86,7 @@ func TestLikeWildcardsMatchGeneralMatcher(t *testing.T) {
 }
 
 func BenchmarkLikeIgnoresCase(b *testing.B) {
-	c, err := newChars(-255, false)
+	c, err := newChars(foldRules{collation: -255}, false)
 	require.NoError(b, err)
 	text := []byte("node 17 of the second rack gave a timeout after 30 s, node 7 went on in its place")
 	for _, pattern := range []string{"%TIMEOUT%node 7%", "%nothing%"} {
@@ -146,13 +146,13 @@ func TestCaseMappingMatchesLibrary(t *testing.T) {
 // The answers are those of MySQL 8.4, whose LOCATE finds only the space itself.
 func TestLikeEquatesSpacesOfEqualWeight(t *testing.T) {
 	for collation, equal := range map[int32]bool{-255: true, -224: true, -246: true, -45: false, -278: false} {
-		c, err := newPatternChars(collation, false)
+		c, err := newChars(foldRules{collation: collation, pattern: true}, false)
 		require.NoError(t, err)
 		like := func(text, pattern string) bool { return compileLike([]byte(pattern), '\\', c)([]byte(text)) }
 		require.Equal(t, equal, like("a\u00a0b", "a b"), collation)
 		require.Equal(t, equal, like("a b", "%\u3000%"), collation)
 		require.False(t, like("a\u200bb", "a b"), collation)
-		c, err = newChars(collation, false)
+		c, err = newChars(foldRules{collation: collation}, false)
 		require.NoError(t, err)
 		require.Equal(t, -1, c.position([]byte("a\u00a0b"), []byte(" ")), collation)
 	}

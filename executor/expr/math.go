@@ -244,10 +244,7 @@ func convRow(f *frame, i int) error {
 	if to < 0 && int64(n) < 0 {
 		out, n = append(out, '-'), -n
 	}
-	out = append(out, upperText(nil, []byte(strconv.FormatUint(n, int(max(to, -to)))))...)
-	f.out.data = out
-	f.out.end(i)
-	return nil
+	return f.putAppended(i, appendRadix(out, n, int(max(to, -to))))
 }
 
 // convRead reads the digits of a base at the front of s. A minus sign gives the two's complement; beyond 64 bits it is the

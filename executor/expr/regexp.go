@@ -430,11 +430,7 @@ func (r *regexpCall) after(s []byte, at []int) int {
 	if at[1] > at[0] {
 		return at[1]
 	}
-	_, size := utf8.DecodeRune(s[at[1]:])
-	if r.binary || size == 0 {
-		size = 1
-	}
-	return at[1] + size
+	return at[1] + max(cutAt(s[at[1]:], 1, r.binary), 1)
 }
 
 func (r *regexpCall) instr(f *frame, i int) error {

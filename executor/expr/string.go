@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 	"golang.org/x/text/unicode/rangetable"
 
+	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/chartable"
@@ -135,15 +136,13 @@ func asciiRow(f *frame, i int) error {
 
 // ordRow is the code of the leading character's bytes, the first one most significant.
 func ordRow(f *frame, i int) error {
-	s, n := f.a[0].str(i), 0
+	s := f.a[0].str(i)
 	size := min(len(s), 1)
 	if r, k := utf8.DecodeRune(s); r != utf8.RuneError && !isBinaryType(f.args[0]) {
 		size = k
 	}
-	for _, b := range s[:size] {
-		n = n<<8 | int(b)
-	}
-	return f.setInt(i, n)
+	n, _ := assign.BigEndian(s[:size])
+	return f.setInt(i, int(n))
 }
 
 func concatRow(f *frame, i int) error {

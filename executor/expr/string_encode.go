@@ -26,18 +26,18 @@ func hexRow(f *frame, i int) error {
 
 // radixRow writes the 64 bits of an integer as an unsigned number.
 func radixRow(base int) rowFn {
-	return func(f *frame, i int) error {
-		start := len(f.out.data)
-		f.out.data = strconv.AppendUint(f.out.data, f.a[0].uint(i), base)
-		upper := f.out.data[start:]
-		for k, c := range upper {
-			if c >= 'a' {
-				upper[k] = c - 'a' + 'A'
-			}
+	return func(f *frame, i int) error { return f.putAppended(i, appendRadix(f.out.data, f.a[0].uint(i), base)) }
+}
+
+// appendRadix is strconv.AppendUint with upper-case digits.
+func appendRadix(dst []byte, n uint64, base int) []byte {
+	out := strconv.AppendUint(dst, n, base)
+	for k := len(dst); k < len(out); k++ {
+		if out[k] >= 'a' {
+			out[k] -= 'a' - 'A'
 		}
-		f.out.end(i)
-		return nil
 	}
+	return out
 }
 
 // unhexRow takes an odd number of digits as if a zero stood before them; other characters make NULL.

@@ -1,8 +1,6 @@
 package expr
 
-import (
-	"unicode/utf8"
-)
+import "unicode/utf8"
 
 func runes(s []byte, binary bool) int {
 	if binary {
@@ -127,8 +125,5 @@ func padRow(left bool) func(binary bool) rowFn {
 // appendPad appends n characters of pad, repeated.
 func appendPad(dst, pad []byte, n int, binary bool) []byte {
 	each := runes(pad, binary)
-	for ; n >= each; n -= each {
-		dst = append(dst, pad...)
-	}
-	return append(dst, pad[:cutAt(pad, n, binary)]...)
+	return append(appendRepeated(dst, pad, n/each), pad[:cutAt(pad, n%each, binary)]...)
 }

@@ -28,7 +28,7 @@ func searchFunctions() functions {
 type locateForm struct{ binary, swapped bool }
 
 func (l locateForm) bind(f *frame) (kernel, error) {
-	c, err := newChars(f.collation(), l.binary)
+	c, err := newChars(foldRules{collation: f.collation()}, l.binary)
 	if err != nil {
 		return nil, err
 	}
@@ -39,11 +39,11 @@ func (l locateForm) bind(f *frame) (kernel, error) {
 		}
 		from := 0
 		if len(f.a) == 3 {
-			if from = f.count(2, i) - 1; from < 0 || from > c.count(s) {
+			if from = f.count(2, i) - 1; from < 0 || from > runes(s, l.binary) {
 				return f.setInt(i, 0)
 			}
 		}
-		at := c.position(s[c.cut(s, from):], sub)
+		at := c.position(s[cutAt(s, from, l.binary):], sub)
 		if at < 0 {
 			return f.setInt(i, 0)
 		}

@@ -57,13 +57,6 @@ func (p *formatted) read(s, format []byte) (rest []byte, ok bool) {
 	return s, true
 }
 
-func trimLeftSpaces(s []byte) []byte {
-	for len(s) > 0 && isSpace(s[0]) {
-		s = s[1:]
-	}
-	return s
-}
-
 // field reads one % item and returns the rest.
 func (p *formatted) field(s []byte, spec byte) (rest []byte, ok bool) {
 	switch spec {

@@ -46,8 +46,6 @@ func vectorBody(v []byte) []byte {
 	return v[4 : 4+4*n]
 }
 
-func element(body []byte, k int) float64 { return float64(value.VectorElement(body, k)) }
-
 func vectorConstant(c *constNode, val []byte) error {
 	if c.ft.Tp != column.TypeVector {
 		return errMismatch
@@ -63,7 +61,7 @@ func vectorConstant(c *constNode, val []byte) error {
 func compareVectors(a, b []byte) int {
 	a, b = vectorBody(a), vectorBody(b)
 	for k := 0; 4*k < min(len(a), len(b)); k++ {
-		if x, y := element(a, k), element(b, k); x != y {
+		if x, y := simd.Element(a, k), simd.Element(b, k); x != y {
 			return int(b2i(x > y) - b2i(x < y))
 		}
 	}
@@ -77,7 +75,7 @@ func vectorTextRow(f *frame, i int) error {
 		if k > 0 {
 			f.out.data = append(f.out.data, ',')
 		}
-		f.out.data = strconv.AppendFloat(f.out.data, element(body, k), 'g', -1, 32)
+		f.out.data = strconv.AppendFloat(f.out.data, simd.Element(body, k), 'g', -1, 32)
 	}
 	f.out.data = append(f.out.data, ']')
 	return f.endCast(i)
@@ -130,7 +128,7 @@ func distanceRow(distance func(a, b []byte) float64) rowFn {
 
 func l1Distance(a, b []byte) (sum float64) {
 	for k := range len(a) / 4 {
-		sum += math.Abs(element(a, k) - element(b, k))
+		sum += math.Abs(simd.Element(a, k) - simd.Element(b, k))
 	}
 	return sum
 }
