@@ -80,15 +80,11 @@ func (c *compareNode) eval(in *input) (*vec, error) {
 	return c.callNode.eval(in)
 }
 
-// negate turns the comparison into its opposite, of type ft; false leaves it as it is.
-func (c *compareNode) negate(ft *tipb.FieldType) bool {
-	run, err := bindCompare(&c.frame, c.op^7)
-	if err != nil {
-		return false
-	}
+// negate turns the comparison into its opposite, of type ft.
+func (c *compareNode) negate(ft *tipb.FieldType) {
+	run, _ := bindCompare(&c.frame, c.op^7) // only the collation can fail, and build has found it
 	c.ft, c.op, c.run = ft, c.op^7, run
 	c.sel = bindSelect(c)
-	return true
 }
 
 // orderFn compares row i of two columns.

@@ -125,9 +125,8 @@ func (n *inNode) row(f *frame, i int) error {
 	return nil
 }
 
-func (n *inNode) negate(ft *tipb.FieldType) bool {
+func (n *inNode) negate(ft *tipb.FieldType) {
 	n.ft, n.invert = ft, !n.invert
-	return true
 }
 
 // selector tests a column against a list of constants without a boolean column.

@@ -120,10 +120,9 @@ func (n *likeNode) eval(in *input) (*vec, error) {
 	return n.callNode.eval(in)
 }
 
-func (n *likeNode) negate(ft *tipb.FieldType) bool {
+func (n *likeNode) negate(ft *tipb.FieldType) {
 	n.ft, n.invert = ft, !n.invert
 	n.sel = n.selector()
-	return true
 }
 
 func (n *likeNode) selector() selectFn {

@@ -35,8 +35,9 @@ func logicFunctions() functions {
 
 // buildNot turns the argument into its opposite where it can do that itself, and so stay able to select rows directly.
 func buildNot(s *callSite) (node, error) {
-	n, ok := s.args[0].(interface{ negate(ft *tipb.FieldType) bool })
-	if ok && column.KindOf(s.args[0].typ()) == column.KindOf(s.expr.FieldType) && n.negate(s.expr.FieldType) {
+	n, ok := s.args[0].(interface{ negate(ft *tipb.FieldType) })
+	if ok && column.KindOf(s.args[0].typ()) == column.KindOf(s.expr.FieldType) {
+		n.negate(s.expr.FieldType)
 		return s.args[0], nil
 	}
 	return s.plainCall(s.fn, s.args...)

@@ -34,9 +34,8 @@ func varies(n node) bool {
 func (t *nullTest) typ() *tipb.FieldType { return t.ft }
 
 // negate inverts the test and sets its result type to ft.
-func (t *nullTest) negate(ft *tipb.FieldType) bool {
+func (t *nullTest) negate(ft *tipb.FieldType) {
 	t.ft, t.not = ft, !t.not
-	return true
 }
 
 // valid returns the validity bitmap of the argument. If bits is nil, either every row is NULL (all is true) or none is.
