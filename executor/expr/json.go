@@ -9,7 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 )
 
-// jsonFunctions look into documents.
+// jsonFunctions look into documents, report on them as wholes, and make new ones of old ones.
 func jsonFunctions() functions {
 	return functions{
 		tipb.ScalarFuncSig_JsonExtractSig:       {spec: "js*:j", build: newExtract},
@@ -29,6 +29,18 @@ func jsonFunctions() functions {
 		tipb.ScalarFuncSig_JsonMergeSig:         {spec: "jj*:j", row: jsonMergeRow},
 		tipb.ScalarFuncSig_JsonMergePreserveSig: {spec: "jj*:j", row: jsonMergeRow},
 		tipb.ScalarFuncSig_JsonMergePatchSig:    {spec: "jj*:j", nulls: true, row: jsonPatchRow},
+		tipb.ScalarFuncSig_JsonSetSig:           {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", changeRow(true, true))},
+		tipb.ScalarFuncSig_JsonInsertSig:        {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", changeRow(true, false))},
+		tipb.ScalarFuncSig_JsonReplaceSig:       {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", changeRow(false, true))},
+		tipb.ScalarFuncSig_JsonArrayAppendSig:   {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", appendRow)},
+		tipb.ScalarFuncSig_JsonObjectSig:        {spec: "x*:j", nulls: true, build: buildPairs("", "sj", objectRow)},
+		tipb.ScalarFuncSig_JsonRemoveSig:        {spec: "js*:j", row: removeRow},
+		tipb.ScalarFuncSig_JsonStorageSizeSig:   {spec: "j:i", row: lengthRow},
+		tipb.ScalarFuncSig_JsonStorageFreeSig:   {spec: "j:i", row: func(f *frame, i int) error { return f.setInt(i, 0) }},
+		tipb.ScalarFuncSig_JsonContainsPathSig:  {spec: "jss*:i", row: jsonContainsPathRow},
+		tipb.ScalarFuncSig_JsonArrayInsertSig:   {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", arrayInsertRow)},
+		tipb.ScalarFuncSig_JsonPrettySig:        {spec: "j:s", row: jsonPrettyRow},
+		tipb.ScalarFuncSig_JsonSearchSig:        {spec: "jsss*:j", nulls: true, bind: bindJSONSearch},
 	}
 }
 

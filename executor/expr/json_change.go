@@ -6,22 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pingcap/tipb/go-tipb"
-
 	"github.com/scree-db/scree/codec/value"
 )
-
-// jsonChangers make a new document of an old one at given paths.
-func jsonChangers() functions {
-	return functions{
-		tipb.ScalarFuncSig_JsonSetSig:         {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", changeRow(true, true))},
-		tipb.ScalarFuncSig_JsonInsertSig:      {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", changeRow(true, false))},
-		tipb.ScalarFuncSig_JsonReplaceSig:     {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", changeRow(false, true))},
-		tipb.ScalarFuncSig_JsonArrayAppendSig: {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", appendRow)},
-		tipb.ScalarFuncSig_JsonObjectSig:      {spec: "x*:j", nulls: true, build: buildPairs("", "sj", objectRow)},
-		tipb.ScalarFuncSig_JsonRemoveSig:      {spec: "js*:j", row: removeRow},
-	}
-}
 
 // buildPairs is for functions whose arguments, after the first ones, repeat a group of types.
 func buildPairs(first, group string, row rowFn) func(s *callSite) (node, error) {

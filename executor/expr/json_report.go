@@ -5,20 +5,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/pingcap/tipb/go-tipb"
-
 	"github.com/scree-db/scree/codec/value"
 )
-
-// jsonReports are the functions about documents as wholes.
-func jsonReports() functions {
-	return functions{
-		tipb.ScalarFuncSig_JsonStorageSizeSig:  {spec: "j:i", row: func(f *frame, i int) error { return f.setInt(i, len(f.a[0].str(i))) }},
-		tipb.ScalarFuncSig_JsonStorageFreeSig:  {spec: "j:i", row: func(f *frame, i int) error { return f.setInt(i, 0) }},
-		tipb.ScalarFuncSig_JsonContainsPathSig: {spec: "jss*:i", row: jsonContainsPathRow},
-		tipb.ScalarFuncSig_JsonArrayInsertSig:  {spec: "x*:j", nulls: true, build: buildPairs("j", "sj", arrayInsertRow)},
-	}
-}
 
 // oneOrAll reads the word that JSON_CONTAINS_PATH and JSON_SEARCH take.
 func (f *frame) oneOrAll(i int) (all bool, err error) {

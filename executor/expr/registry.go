@@ -48,7 +48,7 @@ func families() []functions {
 		castFromNumbers(), castFromStrings(), castFromTimes(), castJSON(),
 		stringFunctions(), searchFunctions(), likeFunctions(), regexpFunctions(), reportFunctions(),
 		timeFunctions(), dateAddFunctions(), timeAddFunctions(), timeMakers(), extremeFunctions(),
-		jsonFunctions(), jsonChangers(), jsonReports(), vectorFunctions(), cryptoFunctions(), miscFunctions(), randomFunctions(),
+		jsonFunctions(), vectorFunctions(), cryptoFunctions(), miscFunctions(), randomFunctions(),
 		sessionFunctions(), extensionFunctions(), assignFunctions(), vectorTypeFunctions(), spatialSignatures(),
 	}
 }

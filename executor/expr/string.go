@@ -21,9 +21,9 @@ import (
 // characters, the other bytes.
 func stringFunctions() functions {
 	out := functions{
-		tipb.ScalarFuncSig_Length:         {spec: "s:i", total: true, row: func(f *frame, i int) error { return f.setInt(i, len(f.a[0].str(i))) }},
+		tipb.ScalarFuncSig_Length:         {spec: "s:i", total: true, row: lengthRow},
 		tipb.ScalarFuncSig_BitLength:      {spec: "s:i", total: true, row: func(f *frame, i int) error { return f.setInt(i, 8*len(f.a[0].str(i))) }},
-		tipb.ScalarFuncSig_CharLength:     {spec: "s:i", total: true, row: func(f *frame, i int) error { return f.setInt(i, len(f.a[0].str(i))) }},
+		tipb.ScalarFuncSig_CharLength:     {spec: "s:i", total: true, row: lengthRow},
 		tipb.ScalarFuncSig_CharLengthUTF8: {spec: "s:i", total: true, row: func(f *frame, i int) error { return f.setInt(i, runeCount(f.a[0].str(i))) }},
 		tipb.ScalarFuncSig_ASCII:          {spec: "s:i", row: asciiRow},
 		tipb.ScalarFuncSig_Ord:            {spec: "s:i", row: ordRow},
@@ -126,6 +126,8 @@ func (f *frame) wrongValue(i int, kind string, arg []byte, function string) erro
 
 // count clamps the integer at row i of argument k to a length: below 0 is 0.
 func (f *frame) count(k, i int) int { return int(f.a[k].clamped(i, 0, 1<<31)) }
+
+func lengthRow(f *frame, i int) error { return f.setInt(i, len(f.a[0].str(i))) }
 
 func asciiRow(f *frame, i int) error {
 	if s := f.a[0].str(i); len(s) > 0 {

@@ -19,8 +19,6 @@ func reportFunctions() functions {
 		tipb.ScalarFuncSig_ExportSet4Arg:    {spec: "isss:s", row: exportSetRow},
 		tipb.ScalarFuncSig_ExportSet5Arg:    {spec: "isssi:s", row: exportSetRow},
 		tipb.ScalarFuncSig_OctString:        {spec: "s:s", row: octStringRow},
-		tipb.ScalarFuncSig_JsonPrettySig:    {spec: "j:s", row: jsonPrettyRow},
-		tipb.ScalarFuncSig_JsonSearchSig:    {spec: "jsss*:j", nulls: true, bind: bindJSONSearch},
 		tipb.ScalarFuncSig_GetFormat:        {spec: "ss:s", row: getFormatRow},
 		tipb.ScalarFuncSig_Timestamp1Arg:    {spec: "s:t", row: castStringAsTime},
 		tipb.ScalarFuncSig_Timestamp2Args:   {spec: "ss:t", row: timestamp2Row},
