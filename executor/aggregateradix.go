@@ -67,7 +67,7 @@ const (
 func newRadixAggregation(plan *groupPlan, keys []int) *radixAggregation {
 	r := &radixAggregation{plan: plan, keys: keys, model: plan.env.forWorker(), account: newAccount(plan.env)}
 	r.limit = expr.Threshold[int64](plan.env.Expr, radixBufferBytes, 4*radixChunkBytes)
-	r.readers.New = func() any { return newRadixReader(plan.types) }
+	r.readers.New = func() any { return &radixReader{newBuilders(plan.types)} }
 	return r
 }
 
@@ -90,9 +90,9 @@ func (r *radixAggregation) prepare(n int) {
 		n = 1
 	}
 	if r.parts == nil {
-		r.parts = make([]*groupPartition, 1<<(bits.Len(uint(min(max(n, 1), radixBuckets)))-1))
-		for i := range r.parts {
-			r.parts[i] = &groupPartition{radixRange: radixRangeOf(i, len(r.parts))}
+		size := radixBuckets >> (bits.Len(uint(min(max(n, 1), radixBuckets))) - 1) // a power of two
+		for from := 0; from < radixBuckets; from += size {
+			r.parts = append(r.parts, &groupPartition{radixRange: radixRange{from, from + size}})
 		}
 	}
 	slices.SortStableFunc(r.chunks[r.parts[0].read:], func(a, b *radixChunk) int { return cmp.Compare(a.morsel, b.morsel) })

@@ -20,26 +20,24 @@ func (b *Broadcast) Split(col int, intervals []KeyInterval, n int) (parts []*Bro
 	for i, in := range intervals {
 		lows[i] = in.Low
 	}
-	rows, stages := make([][]int32, n), make([]rowStage, n)
-	for i := range n {
-		parts, stages[i] = append(parts, &Broadcast{fields: b.fields, memory: b.memory}), newRowStage(b.fields)
+	for range n {
+		parts = append(parts, &Broadcast{fields: b.fields, memory: b.memory})
 	}
+	s := newScatter(b.fields, n, stageBytes, func(i int, batch Batch) error { return parts[i].Add(batch) })
 	var err error
 	for _, batch := range b.batches {
-		assignIntervals(batch.Cols[col].(*array.Int64), intervals, lows, rows)
-		for i, sel := range rows {
-			switch {
-			case len(sel) == batch.Rows && len(sel) >= column.BatchSize/4:
-				parts[i].batches = append(parts[i].batches, batch) // shared with b
-			case len(sel) > 0 && err == nil:
-				err = stages[i].add(batch, sel, stageBytes, parts[i].Add)
+		assignIntervals(batch.Cols[col].(*array.Int64), intervals, lows, s.rows)
+		for i, sel := range s.rows {
+			if len(sel) == batch.Rows && len(sel) >= column.BatchSize/4 {
+				parts[i].batches, s.rows[i] = append(parts[i].batches, batch), sel[:0] // shared with b
 			}
 		}
-	}
-	for i, stage := range stages {
-		if err == nil {
-			err = stage.flush(parts[i].Add)
+		if err = s.add(batch); err != nil {
+			break
 		}
+	}
+	if err == nil {
+		err = s.flush()
 	}
 	if err != nil { // there is no room
 		for _, p := range parts {
@@ -50,11 +48,8 @@ func (b *Broadcast) Split(col int, intervals []KeyInterval, n int) (parts []*Bro
 	return parts, true
 }
 
-// assignIntervals sets rows to the rows of keys that belong to each part. lows has the Low of each interval.
+// assignIntervals appends to rows the rows of keys that belong to each part. lows has the Low of each interval.
 func assignIntervals(keys *array.Int64, intervals []KeyInterval, lows []int64, rows [][]int32) {
-	for i := range rows {
-		rows[i] = rows[i][:0]
-	}
 	hasNulls := keys.NullN() > 0
 	for row, v := range keys.Int64Values() {
 		if hasNulls && keys.IsNull(row) {

@@ -10,36 +10,18 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/scheduler"
 )
 
-// collector keeps the selected rows of many batches as one, with the values of some expressions over them beside it.
+// collector keeps the selected rows of many batches as one.
 type collector struct {
-	exprs  []expr.Expr
-	out    []*column.Builder // the input's columns, then those of exprs
-	places []int             // of each expression's values in out
-	inputs int
+	out    []*column.Builder
+	places []int // of the keys in out
 	rows   int
-	evals  []arrow.Array
 }
 
-// newCollector makes a collector for rows of the given types. An expression that is a column of the input already has
-// no column of its own: refs tells its place, or -1.
-func newCollector(types []*tipb.FieldType, exprs []expr.Expr, refs []int) *collector {
-	c := &collector{exprs: exprs, inputs: len(types), evals: make([]arrow.Array, len(exprs))}
-	for _, ft := range types {
-		c.out = append(c.out, column.NewBuilder(ft, 0))
-	}
-	for i, x := range exprs {
-		if refs[i] >= 0 {
-			c.places = append(c.places, refs[i])
-			continue
-		}
-		c.places = append(c.places, len(c.out))
-		c.out = append(c.out, column.NewBuilder(x.Type(), 0))
-	}
-	return c
+func newCollector(types []*tipb.FieldType, places []int) *collector {
+	return &collector{out: newBuilders(types), places: places}
 }
 
 // columnRefs tells which expressions are plain references to columns of the input, -1 for the others.
@@ -57,37 +39,14 @@ func columnRefs(exprs []*tipb.Expr, inputs int) []int {
 	return refs
 }
 
-// eval computes the expressions that have columns of their own.
-func (c *collector) eval(b Batch) (err error) {
-	for i, x := range c.exprs {
-		if c.places[i] < c.inputs {
-			c.evals[i] = b.Cols[c.places[i]]
-		} else if c.evals[i], err = x.Eval(b); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// add keeps the rows of b that sel lists (nil: all); eval has seen b.
-func (c *collector) add(b Batch, sel []int32) error {
+// add keeps the selected rows of b.
+func (c *collector) add(b Batch) error {
 	for i, a := range b.Cols {
-		if err := appendBounded(c.out[i], a, sel); err != nil {
+		if err := appendBounded(c.out[i], a, b.Sel); err != nil {
 			return err
 		}
 	}
-	for i, a := range c.evals {
-		if c.places[i] >= c.inputs {
-			if err := appendBounded(c.out[c.places[i]], a, sel); err != nil {
-				return err
-			}
-		}
-	}
-	if sel == nil {
-		c.rows += b.Rows
-	} else {
-		c.rows += len(sel)
-	}
+	c.rows += b.Len()
 	return nil
 }
 
@@ -121,15 +80,6 @@ func (c *collector) fits(b Batch) bool {
 	return true
 }
 
-// types are those of all columns: the input's, then those of expressions.
-func (c *collector) types() []*tipb.FieldType {
-	types := make([]*tipb.FieldType, len(c.out))
-	for i, b := range c.out {
-		types[i] = b.Type
-	}
-	return types
-}
-
 // reset forgets the rows and gives their memory back.
 func (c *collector) reset() {
 	for i, b := range c.out {
@@ -140,9 +90,7 @@ func (c *collector) reset() {
 
 // truncate forgets the rows and keeps their memory.
 func (c *collector) truncate() {
-	for _, b := range c.out {
-		b.Reset()
-	}
+	resetAll(c.out)
 	c.rows = 0
 }
 
@@ -184,17 +132,8 @@ func appendBounded(b *column.Builder, a arrow.Array, sel []int32) error {
 
 func (c *collector) bytes() int64 { return rowStage(c.out).bytes() }
 
-// columns are the collected input columns; they alias the collector.
-func (c *collector) columns() []arrow.Array { return arrays(c.out[:c.inputs]) }
-
-// values are the collected values of the expressions.
-func (c *collector) values() []arrow.Array {
-	out := make([]arrow.Array, len(c.places))
-	for i, at := range c.places {
-		out[i] = c.out[at].Array()
-	}
-	return out
-}
+// values are the collected keys; they alias the collector.
+func (c *collector) values() []arrow.Array { return arrays(elementsAt(c.out, c.places)) }
 
 // keep throws all rows away but the listed ones, which come in that order.
 func (c *collector) keep(rows []int32) {
@@ -204,6 +143,20 @@ func (c *collector) keep(rows []int32) {
 		c.out[i] = kept
 	}
 	c.rows = len(rows)
+}
+
+func newBuilders(types []*tipb.FieldType) []*column.Builder {
+	builders := make([]*column.Builder, len(types))
+	for i, ft := range types {
+		builders[i] = column.NewBuilder(ft, 0)
+	}
+	return builders
+}
+
+func resetAll(builders []*column.Builder) {
+	for _, b := range builders {
+		b.Reset()
+	}
 }
 
 func arrays(builders []*column.Builder) []arrow.Array {

@@ -38,9 +38,7 @@ type Partitioner struct {
 	bounds []int64 // of a RangeExchange, which has no hasher
 	// ofRange maps each range to a partition: the first one with the same destination.
 	ofRange []int
-	rows    [][]int32  // per partition: its rows in the current batch
-	stages  []rowStage // per partition: rows buffered until a batch is full
-	emit    func(partition int, b Batch) error
+	scatter
 }
 
 // NewPartitioner returns a partitioner with one partition for each destination of s. For the types in which keys are hashed, see
@@ -63,10 +61,8 @@ func NewPartitioner(s *tipb.ExchangeSender, env *Env, emit func(partition int, b
 			side.convert[i] = s.Types[i]
 		}
 	}
-	p := &Partitioner{
-		keys: probeSide{joinSide: side, dense: newCompactor(s.Types)}, emit: emit,
-		rows: make([][]int32, partitions), stages: make([]rowStage, partitions),
-	}
+	p := &Partitioner{keys: probeSide{joinSide: side, dense: newCompactor(s.Types)}}
+	p.scatter = newScatter(input, partitions, stageBytes, emit)
 	var err error
 	if s.Tp == RangeExchange {
 		err = p.readBounds(s)
@@ -75,9 +71,6 @@ func NewPartitioner(s *tipb.ExchangeSender, env *Env, emit func(partition int, b
 	}
 	if err != nil {
 		return nil, err
-	}
-	for i := range p.stages {
-		p.stages[i] = newRowStage(input)
 	}
 	return p, nil
 }
@@ -108,20 +101,12 @@ func (p *Partitioner) Add(b Batch) error {
 	if err := p.keys.evalKeys(b); err != nil {
 		return err
 	}
-	for i := range p.rows {
-		p.rows[i] = p.rows[i][:0]
-	}
 	if p.hasher != nil {
 		p.assignByHash(b)
 	} else if only, ok := p.assignByRange(b); ok {
 		return p.emit(only, column.Compact(b))
 	}
-	for i, rows := range p.rows {
-		if err := p.stages[i].add(b, rows, stageBytes, p.emitTo(i)); err != nil {
-			return err
-		}
-	}
-	return nil
+	return p.add(b)
 }
 
 func (p *Partitioner) assignByHash(b Batch) {
@@ -166,18 +151,7 @@ func RangeOf(bounds []int64, v int64) int {
 }
 
 // Flush emits the buffered rows of all partitions.
-func (p *Partitioner) Flush() error {
-	for i, stage := range p.stages {
-		if err := stage.flush(p.emitTo(i)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (p *Partitioner) emitTo(partition int) func(Batch) error {
-	return func(b Batch) error { return p.emit(partition, b) }
-}
+func (p *Partitioner) Flush() error { return p.flush() }
 
 // KeyTypes returns the types in which a grouping compares its keys.
 func KeyTypes(keys []*tipb.Expr, input []*tipb.FieldType, env *Env) ([]*tipb.FieldType, error) {

@@ -205,7 +205,7 @@ func (j *hashJoin) compile(d *tipb.Join, env *Env) error {
 		b, p = p, b
 	}
 	j.probe = &probeSide{joinSide: p, dense: newCompactor(keyTypes)}
-	j.build = &buildSide{joinSide: b, keyTypes: keyTypes, rows: buildRows{collector: newCollector(b.in.Fields(), b.keys, b.refs)}}
+	j.build = &buildSide{joinSide: b, keyTypes: keyTypes, rows: newBuildRows(b)}
 	return nil
 }
 

@@ -68,8 +68,8 @@ func (t joinTable) forAnother() joinTable {
 // reset empties the side, whose memory is charged to an account.
 func (b *buildSide) reset(to *account, env *Env) (err error) {
 	b.rows.truncate()
-	*b = buildSide{joinSide: b.joinSide, keyTypes: b.keyTypes, rows: buildRows{collector: b.rows.collector}, x: env.Expr, env: env,
-		account: to}
+	b.rows.forgetBatches()
+	*b = buildSide{joinSide: b.joinSide, keyTypes: b.keyTypes, rows: b.rows, x: env.Expr, env: env, account: to}
 	if len(b.keyTypes) > 0 {
 		b.grouper, err = agg.NewGrouperFor(b.keyTypes, b.x)
 	}
@@ -110,7 +110,7 @@ func (b *buildSide) finish(ctx context.Context) error {
 		return err
 	}
 	b.cols, b.size, b.generation = all.Cols[:b.rows.inputs], all.Rows, column.NewGeneration()
-	keys, err := b.converted(b.rows.keysOf(all))
+	keys, err := b.converted(elementsAt(all.Cols, b.rows.places))
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,8 @@ func (b *buildSide) add(batch Batch, lasting bool) error {
 			b.refuse(batch, passed)
 		}
 	}
-	if err := b.rows.eval(batch); err != nil {
+	batch, err := b.rows.withKeys(batch)
+	if err != nil {
 		return err
 	}
 	if !b.rows.fits(batch) {
@@ -307,10 +308,34 @@ func (b *buildSide) unknownWith(probeIsNull bool) bool {
 // reuses. The others stay in their batches, until workers concatenate all of them.
 type buildRows struct {
 	*collector
+	types    []*tipb.FieldType // of the collector's columns: those of the input, then the computed keys
+	inputs   int               // the number of the former
+	computed []expr.Expr
+
 	batches []Batch // dense and lasting, with the columns of the collector
 	count   int     // rows of both
 	held    int64   // bytes of batches
 	strings []int   // bytes in each column of batches, and of the collector before them
+}
+
+func newBuildRows(s *joinSide) buildRows {
+	r := buildRows{types: slices.Clip(s.in.Fields()), inputs: len(s.in.Fields())}
+	places := slices.Clone(s.refs)
+	for i, x := range s.keys {
+		if places[i] < 0 {
+			places[i], r.types, r.computed = len(r.types), append(r.types, x.Type()), append(r.computed, x)
+		}
+	}
+	r.collector = newCollector(r.types, places)
+	return r
+}
+
+// withKeys returns a batch of the input with the columns of the collector.
+func (r *buildRows) withKeys(b Batch) (Batch, error) {
+	keys := make([]arrow.Array, len(r.computed))
+	err := evalAll(r.computed, b, keys)
+	b.Cols = append(slices.Clip(b.Cols), keys...)
+	return b, err
 }
 
 // batchOverhead is the memory of a column of a batch, beside its values.
@@ -318,41 +343,32 @@ const batchOverhead = 256
 
 func (r *buildRows) bytes() int64 { return r.collector.bytes() + r.held }
 
-// fits reports whether the strings of b, which eval has seen, have room in the columns.
+// fits reports whether the strings of b, a result of withKeys, have room in the columns.
 func (r *buildRows) fits(b Batch) bool {
 	for c, out := range r.out {
 		size := len(out.Data)
 		if r.strings != nil {
 			size = r.strings[c]
 		}
-		if s, ok := r.columnOf(b, c).(*array.Binary); ok && size+len(s.ValueBytes()) > column.MaxData {
+		if s, ok := b.Cols[c].(*array.Binary); ok && size+len(s.ValueBytes()) > column.MaxData {
 			return false
 		}
 	}
 	return true
 }
 
-// columnOf returns the values that b, which eval has seen, has for column c of the collector.
-func (r *buildRows) columnOf(b Batch, c int) arrow.Array {
-	if c < r.inputs {
-		return b.Cols[c]
-	}
-	return r.evals[slices.Index(r.places, c)]
-}
-
-// add keeps the rows of b, which eval has seen. The collector takes them if it then has at most few.
+// add keeps the rows of b, a result of withKeys. The collector takes them if it then has at most few.
 func (r *buildRows) add(b Batch, lasting bool, few int) error {
 	if r.count += b.Len(); r.count <= few && r.batches == nil {
-		return r.collector.add(b, b.Sel)
+		return r.collector.add(b)
 	}
 	for c := len(r.strings); c < len(r.out); c++ {
 		r.strings = append(r.strings, len(r.out[c].Data))
 	}
 	kept := Batch{Cols: make([]arrow.Array, len(r.out)), Rows: b.Len()}
-	for c := range kept.Cols {
-		a := r.columnOf(b, c)
+	for c, a := range b.Cols {
 		if !lasting || b.Sel != nil || c >= r.inputs || column.IsEncoded(a) {
-			copied := column.NewBuilder(r.out[c].Type, 0)
+			copied := column.NewBuilder(r.types[c], 0)
 			copied.AppendRows(a, b.Sel)
 			a = copied.Array()
 		}
@@ -378,24 +394,17 @@ func (r *buildRows) concatenate(ctx context.Context, q scheduler.Query) (all Bat
 	if r.batches == nil {
 		return Batch{Cols: arrays(r.out), Rows: r.rows}, nil
 	}
-	all.Cols, err = concatenate(ctx, q, r.types(), r.all())
+	all.Cols, err = concatenate(ctx, q, r.types, r.all())
 	r.collector.reset()
 	all.Rows = r.count
 	r.batches, r.held = []Batch{all}, column.Size(all)
 	return all, err
 }
 
-// keysOf returns the keys in a batch with the columns of the collector.
-func (r *buildRows) keysOf(b Batch) []arrow.Array {
-	keys := make([]arrow.Array, len(r.places))
-	for i, at := range r.places {
-		keys[i] = b.Cols[at]
-	}
-	return keys
-}
-
 // reset forgets the rows and gives their memory back.
 func (r *buildRows) reset() {
 	r.collector.reset()
-	*r = buildRows{collector: r.collector}
+	r.forgetBatches()
 }
+
+func (r *buildRows) forgetBatches() { r.batches, r.count, r.held, r.strings = nil, 0, 0, nil }

@@ -55,7 +55,7 @@ func (s *joinSplit) splitBuild() (err error) {
 		}
 	}
 	for _, rows := range b.rows.all() {
-		keys, err := b.converted(b.rows.keysOf(rows))
+		keys, err := b.converted(elementsAt(rows.Cols, b.rows.places))
 		if err != nil {
 			return err
 		}

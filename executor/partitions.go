@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -22,15 +23,9 @@ const (
 type partitions struct {
 	hasher *agg.Hasher
 	shift  int // where the bits of the hash are that choose the file
-	frame  int
 	hashes []uint64
-	rows   [fanOut][]int32
-	files  [fanOut]partition
-}
-
-type partition struct {
-	*spill.Writer
-	stage rowStage
+	files  [fanOut]*spill.Writer
+	scatter
 }
 
 // newPartitions splits rows of the given types that have been split depth times before.
@@ -39,9 +34,12 @@ func newPartitions(a *account, types, keys []*tipb.FieldType, depth int) (*parti
 	if err != nil {
 		return nil, err
 	}
-	p := &partitions{hasher: hasher, shift: 64 - splitBits*(depth+1), frame: int(a.memory.Share(8*fanOut, frameBytes/4))}
+	p := &partitions{hasher: hasher, shift: 64 - splitBits*(depth+1)}
+	p.scatter = newScatter(types, fanOut, int(a.memory.Share(8*fanOut, frameBytes/4)), func(i int, b Batch) error {
+		return p.files[i].Write(b)
+	})
 	for i := range p.files {
-		p.files[i] = partition{a.dir.NewWriter(types), newRowStage(types)}
+		p.files[i] = a.dir.NewWriter(types)
 	}
 	return p, nil
 }
@@ -52,8 +50,8 @@ func (p *partitions) bytes() int64 {
 		return 0
 	}
 	n := int64(0)
-	for i := range p.files {
-		n += p.files[i].stage.bytes()
+	for _, stage := range p.stages {
+		n += stage.bytes()
 	}
 	return n
 }
@@ -61,38 +59,24 @@ func (p *partitions) bytes() int64 {
 // add takes the selected rows of b, whose keys are dense columns.
 func (p *partitions) add(b Batch, keys []arrow.Array) error {
 	p.hashes = p.hasher.Hash(keys, b.Len(), p.hashes)
-	for i := range p.rows {
-		p.rows[i] = p.rows[i][:0]
-	}
 	for i, h := range p.hashes {
 		at := h >> p.shift % fanOut
 		p.rows[at] = append(p.rows[at], int32(b.Row(i)))
 	}
-	for i, rows := range p.rows {
-		if err := p.files[i].stage.add(b, rows, p.frame, p.files[i].Write); err != nil {
-			return err
-		}
-	}
-	return nil
+	return p.scatter.add(b)
 }
 
 // finish returns the files that have rows. The caller removes them, after an error too.
 func (p *partitions) finish() ([]*spill.Run, error) {
 	runs, err := p.finishAll()
-	var filled []*spill.Run
-	for _, r := range runs {
-		if r != nil && r.Rows() > 0 {
-			filled = append(filled, r)
-		}
-	}
-	return filled, err
+	return slices.DeleteFunc(runs, func(r *spill.Run) bool { return r == nil || r.Rows() == 0 }), err
 }
 
 // finishAll returns all files, by number; after an error some are missing.
 func (p *partitions) finishAll() ([]*spill.Run, error) {
 	runs := make([]*spill.Run, fanOut)
 	for i := range p.files {
-		err := p.files[i].stage.flush(p.files[i].Write)
+		err := p.flushOne(i)
 		if err == nil {
 			runs[i], err = p.files[i].Finish()
 		}

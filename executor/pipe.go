@@ -279,13 +279,7 @@ type compactor struct {
 	runs  []column.Run
 }
 
-func newCompactor(types []*tipb.FieldType) *compactor {
-	c := &compactor{}
-	for _, ft := range types {
-		c.out = append(c.out, column.NewBuilder(ft, 0))
-	}
-	return c
-}
+func newCompactor(types []*tipb.FieldType) *compactor { return &compactor{out: newBuilders(types)} }
 
 // compact replaces the columns of b in place. Without a selection they are dense as they are.
 func (c *compactor) compact(cols []arrow.Array, sel []int32) {

@@ -66,21 +66,8 @@ func (s *radixScatter) chunk(cols []arrow.Array, rows, morsel int) *radixChunk {
 // radixRange is the buckets [from, to) of a partition.
 type radixRange struct{ from, to int }
 
-// radixRangeOf returns partition i of n, which is a power of two.
-func radixRangeOf(i, n int) radixRange {
-	return radixRange{i * radixBuckets / n, (i + 1) * radixBuckets / n}
-}
-
 // radixReader collects the rows of a partition into batches. It belongs to one worker.
 type radixReader struct{ cols []*column.Builder }
-
-func newRadixReader(types []*tipb.FieldType) *radixReader {
-	r := new(radixReader)
-	for _, ft := range types {
-		r.cols = append(r.cols, column.NewBuilder(ft, 0))
-	}
-	return r
-}
 
 // each calls use with the rows of a partition, in the order of the chunks. A batch is valid until use returns.
 func (r *radixReader) each(chunks []*radixChunk, part radixRange, use func(Batch) error) error {
@@ -101,10 +88,10 @@ func (r *radixReader) each(chunks []*radixChunk, part radixRange, use func(Batch
 				return err
 			}
 		}
+		if rows == 0 {
+			resetAll(r.cols)
+		}
 		for i, b := range r.cols {
-			if rows == 0 {
-				b.Reset()
-			}
 			b.AppendRuns(c.Cols[i], run)
 			if data = max(data, len(b.Data)); data > column.MaxData {
 				return errColumnTooLarge()

@@ -13,35 +13,52 @@ type rowStage []*column.Builder
 // stageBytes is the size at which a stage is emitted even if it has fewer than column.BatchSize rows.
 const stageBytes = 1 << 20
 
-func newRowStage(fields []*tipb.FieldType) (s rowStage) {
-	for _, ft := range fields {
-		s = append(s, column.NewBuilder(ft, 0))
+// scatter divides rows among partitions, each of which has a rowStage. Its owner lists the rows of a batch in rows, and calls add.
+type scatter struct {
+	rows   [][]int32                          // per partition: its rows in the current batch
+	stages []rowStage                         // per partition: rows buffered until a batch is full
+	frame  int                                // the bytes at which a stage is emitted even if it is not full
+	emit   func(partition int, b Batch) error // takes ownership of the batch
+}
+
+func newScatter(fields []*tipb.FieldType, partitions, frame int, emit func(partition int, b Batch) error) scatter {
+	s := scatter{rows: make([][]int32, partitions), frame: frame, emit: emit}
+	for range partitions {
+		s.stages = append(s.stages, newBuilders(fields))
 	}
 	return s
 }
 
-// add copies rows of b. It passes batches that are full, or have so many bytes, to emit, which takes ownership of them.
-func (s rowStage) add(b Batch, rows []int32, bytes int, emit func(Batch) error) error {
-	if len(rows) == 0 {
-		return nil
+// add copies the listed rows of b, and empties the lists. It emits the batches that are full, and stops at the first error.
+func (s *scatter) add(b Batch) (err error) {
+	for i, rows := range s.rows {
+		if s.rows[i] = rows[:0]; len(rows) > 0 && err == nil {
+			err = s.addTo(i, b, rows)
+		}
 	}
-	if s[0].Len()+len(rows) > column.BatchSize {
-		if err := s.flush(emit); err != nil {
+	return err
+}
+
+// addTo copies rows of b to a partition.
+func (s *scatter) addTo(partition int, b Batch, rows []int32) error {
+	stage := s.stages[partition]
+	if stage[0].Len()+len(rows) > column.BatchSize {
+		if err := s.flushOne(partition); err != nil {
 			return err
 		}
-		for _, c := range s {
+		for _, c := range stage {
 			c.Reserve(column.BatchSize)
 		}
 	}
 	size := 0
-	for i, c := range s {
+	for i, c := range stage {
 		if err := appendBounded(c, b.Cols[i], rows); err != nil {
 			return err
 		}
 		size += 8*c.Len() + len(c.Data)
 	}
-	if size >= bytes {
-		return s.flush(emit)
+	if size >= s.frame {
+		return s.flushOne(partition)
 	}
 	return nil
 }
@@ -53,14 +70,22 @@ func (s rowStage) bytes() (n int64) {
 	return n
 }
 
-// flush passes the buffered rows to emit, if there are any.
-func (s rowStage) flush(emit func(Batch) error) error {
-	b := Batch{Rows: s[0].Len()}
+// flush emits the buffered rows of all partitions.
+func (s *scatter) flush() (err error) {
+	for i := 0; i < len(s.stages) && err == nil; i++ {
+		err = s.flushOne(i)
+	}
+	return err
+}
+
+// flushOne emits the buffered rows of a partition, if there are any.
+func (s *scatter) flushOne(partition int) error {
+	b := Batch{Rows: s.stages[partition][0].Len()}
 	if b.Rows == 0 {
 		return nil
 	}
-	for _, c := range s {
+	for _, c := range s.stages[partition] {
 		b.Cols = append(b.Cols, c.Detach())
 	}
-	return emit(b)
+	return s.emit(partition, b)
 }

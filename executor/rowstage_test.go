@@ -15,22 +15,23 @@ import (
 func TestRowStageEmitsAtItsSizeLimit(t *testing.T) {
 	t.Parallel()
 	field := &tipb.FieldType{Tp: column.TypeVarString}
-	stage, input := newRowStage([]*tipb.FieldType{field}), column.NewBuilder(field, 0)
+	input := column.NewBuilder(field, 0)
 	var want [][]byte
 	for i := range byte(7) {
 		want = append(want, bytes.Repeat([]byte{'a' + i}, stageBytes/3))
 		input.AppendBytes(want[i])
 	}
 	var batches []Batch
-	emit := func(b Batch) error {
+	s := newScatter([]*tipb.FieldType{field}, 1, stageBytes, func(_ int, b Batch) error {
 		batches = append(batches, b)
 		return nil
-	}
+	})
 	in := Batch{Rows: len(want), Cols: []arrow.Array{input.Detach()}}
 	for row := range int32(in.Rows) {
-		require.NoError(t, stage.add(in, []int32{row}, stageBytes, emit))
+		s.rows[0] = append(s.rows[0], row)
+		require.NoError(t, s.add(in))
 	}
-	require.NoError(t, stage.flush(emit))
+	require.NoError(t, s.flush())
 
 	var sizes []int
 	var got [][]byte

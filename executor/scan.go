@@ -113,9 +113,7 @@ func NewIndexScan(is *tipb.IndexScan, kv KVIterator, ctx *expr.Context) (Resumab
 		return nil, err
 	}
 	s.start = func(rows *kvbatch.Pairs) error {
-		for _, b := range s.out {
-			b.Reset()
-		}
+		resetAll(s.out)
 		for i := range rows.Len() {
 			if err := dec.Decode(rows.Keys.At(i), rows.Values.At(i), s.out); err != nil {
 				return fmt.Errorf("key %x: %w", rows.Keys.At(i), err)

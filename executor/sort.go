@@ -61,8 +61,7 @@ func newSorted(items []*tipb.ByItem, in Operator, env *Env) (*sorted, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &sorted{in: in, items: items, reader: r, rows: newCollector(r.types, nil, nil), limit: math.MaxInt}
-	s.rows.places = r.places // the reader computes the keys
+	s := &sorted{in: in, items: items, reader: r, rows: newCollector(r.types, r.places), limit: math.MaxInt}
 	return s, s.reset(env)
 }
 
@@ -114,7 +113,7 @@ func (s *sorted) take(ctx context.Context, b Batch, lasting bool) error {
 	}
 	if s.total += b.Len(); keep {
 		s.large.add(Batch{Cols: slices.Clone(b.Cols), Rows: b.Rows}, column.Size(b))
-	} else if err := s.rows.add(b, b.Sel); err != nil {
+	} else if err := s.rows.add(b); err != nil {
 		return err
 	}
 	tight, err := s.resize(s.size())

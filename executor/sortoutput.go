@@ -54,12 +54,10 @@ type rangeWorker struct {
 
 // emptyColumns returns the worker's columns without rows.
 func (w *rangeWorker) emptyColumns(types []*tipb.FieldType) []*column.Builder {
-	for _, ft := range types[len(w.cols):] {
-		w.cols = append(w.cols, column.NewBuilder(ft, 0))
+	if w.cols == nil {
+		w.cols = newBuilders(types)
 	}
-	for _, b := range w.cols {
-		b.Reset()
-	}
+	resetAll(w.cols)
 	return w.cols
 }
 

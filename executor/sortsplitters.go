@@ -63,10 +63,7 @@ func (r *rangeSort) sample(n int) (keys []arrow.Array, positions []int, err erro
 	for i := range n {
 		positions = append(positions, i*r.rows/n+int(simd.HashWord(uint64(i))%uint64(r.rows/n)))
 	}
-	cols := make([]*column.Builder, len(r.places))
-	for k, at := range r.places {
-		cols[k] = column.NewBuilder(r.types[at], n)
-	}
+	cols := newBuilders(elementsAt(r.types, r.places))
 	rest, rows, first := positions, make([]int32, 0, n), 0
 	for _, c := range r.chunks {
 		for _, p := range c.pieces {

@@ -155,16 +155,16 @@ func (w *hashWindow) charge() error {
 
 // aggregate is the first pass.
 func (w *hashWindow) aggregate(ctx context.Context) error {
-	rows := newCollector(w.groups.Fields(), nil, nil)
+	rows := newCollector(w.groups.Fields(), nil)
 	err := EachBatch(ctx, w.groups, func(b Batch) error {
-		err := rows.add(b, b.Sel)
+		err := rows.add(b)
 		w.totalBytes = rows.bytes()
 		return cmp.Or(err, w.charge())
 	})
 	if err = errors.Join(err, w.closeGroups()); err != nil {
 		return err
 	}
-	cols := rows.columns()
+	cols := arrays(rows.out)
 	w.totals = cols[:len(cols)-len(w.keys)]
 	err = w.indexKeys(ctx, cols[len(w.totals):], rows.rows)
 	w.totalBytes += w.index.Bytes()
@@ -173,7 +173,7 @@ func (w *hashWindow) aggregate(ctx context.Context) error {
 
 // indexKeys fills w.index. The keys are distinct, so their numbers are those of their rows.
 func (w *hashWindow) indexKeys(ctx context.Context, keys []arrow.Array, rows int) error {
-	if !slices.ContainsFunc(keys, func(key arrow.Array) bool { return key.NullN() > 0 }) {
+	if !slices.ContainsFunc(keys, hasNulls) {
 		_, err := w.index.Index(ctx, w.env.workersFor(optimization.ParallelWindow), keys, rows)
 		return err
 	}
