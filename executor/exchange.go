@@ -56,11 +56,7 @@ func NewPartitioner(s *tipb.ExchangeSender, env *Env, emit func(partition int, b
 	if err := side.compile(keys, nil, env); err != nil {
 		return nil, err
 	}
-	for i, k := range side.keys {
-		if !samePhysical(k.Type(), s.Types[i]) {
-			side.convert[i] = s.Types[i]
-		}
-	}
+	side.compareAs(s.Types)
 	p := &Partitioner{keys: probeSide{joinSide: side, dense: newCompactor(s.Types)}}
 	p.scatter = newScatter(input, partitions, stageBytes, emit)
 	var err error

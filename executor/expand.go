@@ -55,10 +55,8 @@ func (x *expand) addLevel(exprs []expr.Expr) error {
 	if len(exprs) != len(x.fields) {
 		return &UnsupportedError{What: "Expand of levels with different numbers of columns"}
 	}
-	for i, ft := range x.fields {
-		if !sameForm(ft, exprs[i].Type()) {
-			return &UnsupportedError{What: "Expand of levels with different types"}
-		}
+	if !slices.EqualFunc(x.fields, typesOf(exprs), sameForm) {
+		return &UnsupportedError{What: "Expand of levels with different types"}
 	}
 	x.levels = append(x.levels, exprs)
 	return nil

@@ -88,26 +88,15 @@ const (
 // FullOuterJoin is a type of join that tipb does not have.
 const FullOuterJoin tipb.JoinType = 64
 
-func joinKindOf(tp tipb.JoinType) (joinKind, error) {
-	switch tp {
-	case tipb.JoinType_TypeInnerJoin:
-		return joinKind{pairs: true}, nil
-	case tipb.JoinType_TypeLeftOuterJoin:
-		return joinKind{pairs: true, keepLeft: true}, nil
-	case tipb.JoinType_TypeRightOuterJoin:
-		return joinKind{pairs: true, keepRight: true}, nil
-	case FullOuterJoin:
-		return joinKind{pairs: true, keepLeft: true, keepRight: true}, nil
-	case tipb.JoinType_TypeSemiJoin:
-		return joinKind{}, nil
-	case tipb.JoinType_TypeAntiSemiJoin:
-		return joinKind{anti: true}, nil
-	case tipb.JoinType_TypeLeftOuterSemiJoin:
-		return joinKind{mark: true}, nil
-	case tipb.JoinType_TypeAntiLeftOuterSemiJoin:
-		return joinKind{mark: true, anti: true}, nil
-	}
-	return joinKind{}, &UnsupportedError{What: "join " + tp.String()}
+var joinKinds = map[tipb.JoinType]joinKind{
+	tipb.JoinType_TypeInnerJoin:             {pairs: true},
+	tipb.JoinType_TypeLeftOuterJoin:         {pairs: true, keepLeft: true},
+	tipb.JoinType_TypeRightOuterJoin:        {pairs: true, keepRight: true},
+	FullOuterJoin:                           {pairs: true, keepLeft: true, keepRight: true},
+	tipb.JoinType_TypeSemiJoin:              {},
+	tipb.JoinType_TypeAntiSemiJoin:          {anti: true},
+	tipb.JoinType_TypeLeftOuterSemiJoin:     {mark: true},
+	tipb.JoinType_TypeAntiLeftOuterSemiJoin: {mark: true, anti: true},
 }
 
 func newJoin(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
@@ -115,9 +104,9 @@ func newJoin(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) {
 }
 
 func newHashJoin(d *tipb.Join, inputs []Operator, env *Env) (*hashJoin, error) {
-	kind, err := joinKindOf(d.JoinType)
-	if err != nil {
-		return nil, err
+	kind, ok := joinKinds[d.JoinType]
+	if !ok {
+		return nil, &UnsupportedError{What: "join " + d.JoinType.String()}
 	}
 	j := &hashJoin{kind: kind, desc: d, env: env, left: inputs[0], right: inputs[1], buildLeft: d.InnerIdx == 0,
 		nullAware: d.GetIsNullAwareSemiJoin() && (kind.anti || kind.mark)}
@@ -133,6 +122,19 @@ func newHashJoin(d *tipb.Join, inputs []Operator, env *Env) (*hashJoin, error) {
 		return nil, err
 	}
 	return j, j.reset(env)
+}
+
+// over returns a join like j of other inputs, which have a part of the rows of its sides.
+func (j *hashJoin) over(build, probe Operator, env *Env) (*hashJoin, error) {
+	inputs := []Operator{probe, build}
+	if j.buildLeft {
+		slices.Reverse(inputs)
+	}
+	part, err := newHashJoin(j.desc, inputs, env)
+	if err == nil {
+		part.output.need, part.build.elsewhere = j.output.need, j.build.elsewhere
+	}
+	return part, err
 }
 
 // reset prepares a new or closed join for its inputs.
@@ -152,7 +154,7 @@ func (j *hashJoin) reset(env *Env) error {
 	}
 	j.build.shared = nil
 	if j.dir != nil && j.build.grouper != nil && !(j.nullAware && j.cond != nil) && len(j.left.Fields()) > 0 && len(j.right.Fields()) > 0 {
-		j.split = &joinSplit{desc: d, env: env, join: j, keyTypes: j.build.keyTypes}
+		j.split = &joinSplit{join: j}
 		j.build.split = j.split
 	}
 	return nil
@@ -183,24 +185,22 @@ func nullable(types []*tipb.FieldType, filled bool) []*tipb.FieldType {
 }
 
 func (j *hashJoin) compile(d *tipb.Join, env *Env) error {
-	sides := [2]*joinSide{{in: j.left}, {in: j.right}}
-	keys := [2][]*tipb.Expr{d.LeftJoinKeys, d.RightJoinKeys}
-	conds := [2][]*tipb.Expr{d.LeftConditions, d.RightConditions}
-	for i, s := range sides {
-		if err := s.compile(keys[i], conds[i], env); err != nil {
-			return err
-		}
+	left := &joinSide{in: j.left, keep: j.kind.keepLeft || j.kind.anti || j.kind.mark}
+	right := &joinSide{in: j.right, keep: j.kind.keepRight}
+	if err := left.compile(d.LeftJoinKeys, d.LeftConditions, env); err != nil {
+		return err
 	}
-	sides[0].keep = j.kind.keepLeft || j.kind.anti || j.kind.mark
-	sides[1].keep = j.kind.keepRight
-	keyTypes, err := unifyKeys(sides[0], sides[1])
+	if err := right.compile(d.RightJoinKeys, d.RightConditions, env); err != nil {
+		return err
+	}
+	keyTypes, err := unifyKeys(left, right)
 	if err != nil {
 		return err
 	}
 	if j.cond, err = newPairConditions(d, j, env); err != nil {
 		return err
 	}
-	b, p := sides[1], sides[0]
+	b, p := right, left
 	if j.buildLeft {
 		b, p = p, b
 	}
@@ -367,57 +367,28 @@ func (j *hashJoin) usePairs() (Batch, error) {
 			return Batch{}, err
 		}
 	}
-	j.noteMatched(p)
-	if !j.kind.pairs {
-		return Batch{}, nil
-	}
-	cols := make([]arrow.Array, 0, len(j.fields))
-	left, right := j.sideRows(p)
-	cols = j.pairColumns(cols, true, left)
-	cols = j.pairColumns(cols, false, right)
-	return Batch{Cols: cols, Rows: len(left)}, nil
-}
-
-// sideRows tells which rows of the pairs are the left side's.
-func (j *hashJoin) sideRows(p *pairs) (left, right []int32) {
-	if j.buildLeft {
-		return p.build, p.probe
-	}
-	return p.probe, p.build
-}
-
-func (j *hashJoin) columnsOf(left bool) []arrow.Array {
-	if left == j.buildLeft {
-		return j.build.cols
-	}
-	return j.probe.batch.Cols
-}
-
-func (j *hashJoin) noteMatched(p *pairs) {
 	seen := rowMatched
 	if j.probe.unknown {
 		seen = rowUnknown
 	}
+	j.note(p, seen)
+	if !j.kind.pairs {
+		return Batch{}, nil
+	}
+	cols := make([]arrow.Array, 0, len(j.fields))
+	cols = j.pairColumns(cols, true)
+	cols = j.pairColumns(cols, false)
+	return Batch{Cols: cols, Rows: len(p.probe)}, nil
+}
+
+// note adds to the states of the rows of some pairs.
+func (j *hashJoin) note(p *pairs, seen rowState) {
 	if j.builtState != nil {
 		j.builtState.mark(p.build, seen)
 	}
 	if j.probeNoted() {
 		for _, r := range p.probe {
 			j.probedState[r] |= seen
-		}
-	}
-}
-
-func (j *hashJoin) noteUnknown(p *pairs, verdicts []verdict) {
-	for i, v := range verdicts {
-		if v != verdictUnknown {
-			continue
-		}
-		if j.builtState != nil {
-			j.builtState.mark(p.build[i:i+1], rowUnknown)
-		}
-		if j.probeNoted() {
-			j.probedState[p.probe[i]] |= rowUnknown
 		}
 	}
 }

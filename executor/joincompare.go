@@ -180,7 +180,7 @@ func (s *joinSides) comparesWords(args []*tipb.Expr) bool {
 	}
 	a, b := s.fields[refs[0]], s.fields[refs[1]]
 	kind := column.KindOf(a)
-	return samePhysical(a, b) && (kind == column.Int64 || kind == column.Uint64 || kind == column.Decimal64)
+	return sameForm(a, b) && (kind == column.Int64 || kind == column.Uint64 || kind == column.Decimal64)
 }
 
 const (
@@ -224,7 +224,7 @@ func (s *joinSides) compileKeys(e *tipb.Expr, args []*tipb.Expr, equal bool) (si
 		}
 		sides[1].hasher, sides[1].spec = sides[0].hasher, sides[0].spec
 		return sides, err == nil
-	case samePhysical(a, b) && kind != column.Decimal128 && kind != column.Decimal256:
+	case sameForm(a, b) && kind != column.Decimal128 && kind != column.Decimal256:
 		return sides, kind != column.Bytes
 	case class == column.EvalInt:
 		return s.compileKeys(e, asReals(args, tipb.ScalarFuncSig_CastIntAsReal), equal)

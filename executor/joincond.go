@@ -18,17 +18,10 @@ type pairConditions struct {
 	needed neededColumns
 	cols   []arrow.Array
 	copies []*column.Builder // memory of cols, by column; made on first use
-	out    []verdict
+	out    []rowState        // the verdict for each candidate: 0 is false
+
+	unknown pairs // the candidates whose verdict is rowUnknown
 }
-
-// verdict is the result of the conditions for a candidate.
-type verdict uint8
-
-const (
-	verdictFalse verdict = iota
-	verdictTrue
-	verdictUnknown
-)
 
 // newPairConditions returns nil for a join without such conditions.
 func newPairConditions(d *tipb.Join, j *hashJoin, env *Env) (*pairConditions, error) {
@@ -60,9 +53,9 @@ func (c *pairConditions) apply(j *hashJoin, p *pairs) (err error) {
 		p.keep(b.Sel)
 		return nil
 	}
-	c.out = append(c.out[:0], make([]verdict, b.Rows)...)
+	c.out = append(c.out[:0], make([]rowState, b.Rows)...)
 	for i := range b.Len() {
-		c.out[b.Row(i)] = verdictTrue
+		c.out[b.Row(i)] = rowMatched
 	}
 	for _, x := range c.fromIn {
 		if b.Len() == 0 {
@@ -74,8 +67,19 @@ func (c *pairConditions) apply(j *hashJoin, p *pairs) (err error) {
 		}
 		c.and(b, a)
 	}
-	j.noteUnknown(p, c.out)
-	p.keepTrue(c.out)
+	c.unknown.reset()
+	n := 0
+	for i, verdict := range c.out {
+		switch verdict {
+		case rowMatched:
+			p.probe[n], p.build[n] = p.probe[i], p.build[i]
+			n++
+		case rowUnknown:
+			c.unknown.probe, c.unknown.build = append(c.unknown.probe, p.probe[i]), append(c.unknown.build, p.build[i])
+		}
+	}
+	p.probe, p.build = p.probe[:n], p.build[:n]
+	j.note(&c.unknown, rowUnknown)
 	return nil
 }
 
@@ -83,13 +87,13 @@ func (c *pairConditions) apply(j *hashJoin, p *pairs) (err error) {
 func (c *pairConditions) gather(j *hashJoin, p *pairs) Batch {
 	at := 0
 	for _, left := range [2]bool{true, false} {
-		side, rows, inPlace := j.build.joinSide, p.build, false
+		side, cols, rows, inPlace := j.build.joinSide, j.build.cols, p.build, false
 		if left != j.buildLeft {
-			side, rows, inPlace = j.probe.joinSide, p.probe, j.probe.allPaired()
+			side, cols, rows, inPlace = j.probe.joinSide, j.probe.batch.Cols, p.probe, j.probe.allPaired()
 		}
 		for i, ft := range side.in.Fields() {
 			if c.needed.needs(at) {
-				if c.cols[at] = j.columnsOf(left)[i]; !inPlace {
+				if c.cols[at] = cols[i]; !inPlace {
 					c.cols[at] = c.copyRows(at, ft, rows)
 				}
 			}
@@ -117,11 +121,11 @@ func (c *pairConditions) and(b Batch, a arrow.Array) {
 	for i := range b.Len() {
 		r := b.Row(i)
 		switch {
-		case c.out[r] == verdictFalse:
+		case c.out[r] == 0:
 		case a.IsNull(r):
-			c.out[r] = verdictUnknown
+			c.out[r] = rowUnknown
 		case !isTrue(a, r):
-			c.out[r] = verdictFalse
+			c.out[r] = 0
 		}
 	}
 }

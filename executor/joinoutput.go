@@ -34,29 +34,40 @@ func (o *joinOutput) blank(i, n int) arrow.Array {
 	if last := o.blanks[kind]; last != nil && last.Len() == n {
 		return last
 	}
-	zeros := zeroColumns[kind]()
-	if n > column.BatchSize {
-		zeros = zerosOf(kind, n)
-	}
-	o.blanks[kind] = array.NewSlice(zeros, 0, int64(n))
+	o.blanks[kind] = zeroColumns.of(kind, n)
 	return o.blanks[kind]
 }
 
-// zeroColumns make a batch of zeros of each kind, once for all.
-var zeroColumns = func() (out [column.Bytes + 1]func() arrow.Array) {
-	for k := range out {
-		out[k] = sync.OnceValue(func() arrow.Array { return zerosOf(column.Kind(k), column.BatchSize) })
-	}
-	return out
-}()
+// constantColumns makes columns whose rows are all alike. Those of up to a batch share their memory.
+type constantColumns struct {
+	appendRow func(*column.Builder)
+	batches   [column.Bytes + 1]func() arrow.Array // of each kind, made once for all
+}
 
-func zerosOf(k column.Kind, n int) arrow.Array {
-	zeros := column.Builder{Kind: k}
-	zeros.Reserve(n)
-	for range n {
-		zeros.AppendZero()
+var zeroColumns, nullColumns = newConstantColumns((*column.Builder).AppendZero), newConstantColumns((*column.Builder).AppendNull)
+
+func newConstantColumns(appendRow func(*column.Builder)) *constantColumns {
+	c := &constantColumns{appendRow: appendRow}
+	for k := range c.batches {
+		c.batches[k] = sync.OnceValue(func() arrow.Array { return c.build(column.Kind(k), column.BatchSize) })
 	}
-	return zeros.Array()
+	return c
+}
+
+func (c *constantColumns) of(k column.Kind, rows int) arrow.Array {
+	if rows > column.BatchSize {
+		return c.build(k, rows)
+	}
+	return array.NewSlice(c.batches[k](), 0, int64(rows))
+}
+
+func (c *constantColumns) build(k column.Kind, rows int) arrow.Array {
+	b := &column.Builder{Kind: k}
+	b.Reserve(rows)
+	for range rows {
+		c.appendRow(b)
+	}
+	return b.Array()
 }
 
 // sideColumns are the columns of the build side, which are lasting, or those of the current probe batch.
@@ -100,14 +111,14 @@ func (o *joinOutput) gather(out []arrow.Array, side sideColumns, rows []int32) [
 }
 
 // pairColumns appends a side's columns of the pairs at hand: those of the probe side as they are, where that is the same.
-func (j *hashJoin) pairColumns(out []arrow.Array, left bool, rows []int32) []arrow.Array {
+func (j *hashJoin) pairColumns(out []arrow.Array, left bool) []arrow.Array {
 	switch {
 	case left == j.buildLeft:
-		return j.output.gather(out, j.build.columns(), rows)
+		return j.output.gather(out, j.build.columns(), j.probe.pairs.build)
 	case j.probe.allPaired():
 		return append(out, j.probe.batch.Cols...)
 	}
-	return j.output.gather(out, j.probe.columns(), rows)
+	return j.output.gather(out, j.probe.columns(), j.probe.pairs.probe)
 }
 
 // probeRows puts out rows of the probe side's batch by their state: all with a mark, or those that the kind asks for.
@@ -134,47 +145,22 @@ func (j *hashJoin) probeRows() Batch {
 
 // padded makes rows of an outer join whose other side, the left one if leftNull, is NULL.
 func (j *hashJoin) padded(side sideColumns, rows []int32, leftNull bool) Batch {
-	if len(rows) == 0 {
-		return Batch{}
-	}
 	out := make([]arrow.Array, 0, len(j.fields))
 	if leftNull {
-		out = append(out, nulls(j.left.Fields(), len(rows))...)
+		out = appendNulls(out, j.left.Fields(), len(rows))
 	}
 	out = j.output.gather(out, side, rows)
 	if !leftNull {
-		out = append(out, nulls(j.right.Fields(), len(rows))...)
+		out = appendNulls(out, j.right.Fields(), len(rows))
 	}
 	return Batch{Cols: out, Rows: len(rows)}
 }
 
-func nulls(types []*tipb.FieldType, rows int) []arrow.Array {
-	out := make([]arrow.Array, len(types))
-	for i, ft := range types {
-		if kind := column.KindOf(ft); rows > column.BatchSize {
-			out[i] = nullsOf(kind, rows)
-		} else {
-			out[i] = array.NewSlice(nullColumns[kind](), 0, int64(rows))
-		}
+func appendNulls(out []arrow.Array, types []*tipb.FieldType, rows int) []arrow.Array {
+	for _, ft := range types {
+		out = append(out, nullColumns.of(column.KindOf(ft), rows))
 	}
 	return out
-}
-
-// nullColumns make a batch of NULLs of each kind, once for all.
-var nullColumns = func() (out [column.Bytes + 1]func() arrow.Array) {
-	for k := range out {
-		out[k] = sync.OnceValue(func() arrow.Array { return nullsOf(column.Kind(k), column.BatchSize) })
-	}
-	return out
-}()
-
-func nullsOf(k column.Kind, n int) arrow.Array {
-	b := column.Builder{Kind: k}
-	b.Reserve(n)
-	for range n {
-		b.AppendNull()
-	}
-	return b.Array()
 }
 
 // marks is the column that tells which rows matched.

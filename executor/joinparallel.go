@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 	"sync/atomic"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -52,16 +51,12 @@ func (j *hashJoin) probeInParallel(ctx context.Context, m *Morsels) error {
 func (j *hashJoin) newMember(ctx context.Context, env *Env, in Operator, last bool) (*hashJoin, error) {
 	shared := &Broadcast{fields: j.build.in.Fields()}
 	shared.table.Store(&j.build.joinTable)
-	inputs := []Operator{in, shared.Source()}
-	if j.buildLeft {
-		slices.Reverse(inputs)
-	}
-	w, err := newHashJoin(j.desc, inputs, env)
+	w, err := j.over(shared.Source(), in, env)
 	if err != nil {
 		return nil, err
 	}
 	w.build.shared = shared // its rows have passed the conditions of their side
-	w.member, w.builtState, w.build.elsewhere, w.output.need = true, j.builtState, j.build.elsewhere, j.output.need
+	w.member, w.builtState = true, j.builtState
 	if last && IsLasting(in) {
 		w.output.lazy, w.output.apart = j.output.lazy, true
 	}

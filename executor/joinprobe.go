@@ -99,10 +99,8 @@ func (p *probeSide) next(ctx context.Context, build *buildSide) (Batch, error) {
 		return b, nil
 	}
 	for _, i := range p.early {
-		if b.Cols[i] == nil || column.IsEncoded(b.Cols[i]) {
-			if err := p.scan.Load(i, b.Sel); err != nil {
-				return Batch{}, err
-			}
+		if err := loadPlain(p.scan, b, i); err != nil {
+			return Batch{}, err
 		}
 	}
 	return b, nil
@@ -154,10 +152,8 @@ func (p *probeSide) loadNeeded() error {
 			p.cols = append(p.cols, p.output.blank(at, p.batch.Rows))
 			continue
 		}
-		if col := p.batch.Cols[i]; col == nil || column.IsEncoded(col) {
-			if err := p.scan.Load(i, p.batch.Sel); err != nil {
-				return err
-			}
+		if err := loadPlain(p.scan, p.batch, i); err != nil {
+			return err
 		}
 		p.cols = append(p.cols, p.batch.Cols[i])
 	}
@@ -167,32 +163,33 @@ func (p *probeSide) loadNeeded() error {
 
 // keepFound drops the rows without candidates.
 func (p *probeSide) keepFound() {
-	groups, sel := p.groups, p.batch.Sel
-	found, n := slices.Grow(p.found[:0], len(groups))[:len(groups)], 0
+	if p.found, p.groups = p.withCandidates(p.found, p.groups, 0, len(p.groups)); len(p.found) < p.batch.Len() {
+		p.batch.Sel = p.found
+	}
+}
+
+// withCandidates returns those of the selected rows [from, to) that have candidates, and their key numbers. It reuses the memory
+// of rows and of numbers, which may be p.groups.
+func (p *probeSide) withCandidates(rows, numbers []int32, from, to int) (_, _ []int32) {
+	groups, n := p.groups[from:to], 0
+	rows, numbers = slices.Grow(rows[:0], len(groups))[:len(groups)], slices.Grow(numbers[:0], len(groups))[:len(groups)]
 	for i, g := range groups { // branch-free, because matches are unpredictable
-		groups[n], found[n] = g, int32(i)
+		rows[n], numbers[n] = int32(from+i), g
 		n += int(^uint32(g) >> 31)
 	}
-	if p.found = found[:n]; n == len(groups) {
-		return
-	}
-	if sel != nil {
-		for i, at := range p.found {
-			p.found[i] = sel[at]
+	if sel := p.batch.Sel; sel != nil {
+		for i, at := range rows[:n] {
+			rows[i] = sel[at]
 		}
 	}
-	p.groups, p.batch.Sel = groups[:n], p.found
+	return rows[:n], numbers[:n]
 }
 
 func (p *probeSide) lookUp(build *buildSide) error {
 	b := p.batch
-	if p.few.skipLookup {
+	if p.few.skipLookup || build.grouper == nil {
 		p.groups = append(p.groups[:0], make([]int32, b.Len())...)
-		return nil
-	}
-	if build.grouper == nil {
-		p.groups = append(p.groups[:0], make([]int32, b.Len())...)
-		if len(build.order) == 0 {
+		if len(build.order) == 0 { // never with skipLookup
 			p.refuse([]int32{})
 		}
 		return nil
@@ -310,25 +307,12 @@ func (p *probeSide) candidatesMatch(build *buildSide) bool {
 
 // fillUnique is fill where no key comes twice: a row has one candidate or none.
 func (p *probeSide) fillUnique(build *buildSide, max int) {
-	groups := p.groups[p.at:]
-	groups = groups[:min(len(groups), max)]
-	probe := slices.Grow(p.pairs.probe[:0], len(groups))[:len(groups)]
-	matched := slices.Grow(p.pairs.build[:0], len(groups))[:len(groups)]
-	n := 0
-	for i, g := range groups { // whether a row has one is chance: counting is faster than a branch
-		probe[n], matched[n] = int32(p.at+i), g
-		n += int(^uint32(g) >> 31)
-	}
-	p.at += len(groups)
-	p.pairs.probe, p.pairs.build = probe[:n], matched[:n]
-	if !build.inOrder {
-		for i, g := range matched[:n] {
+	from := p.at
+	p.at = min(from+max, len(p.groups))
+	p.pairs.probe, p.pairs.build = p.withCandidates(p.pairs.probe, p.pairs.build, from, p.at)
+	if matched := p.pairs.build; !build.inOrder {
+		for i, g := range matched {
 			matched[i] = build.order[g]
-		}
-	}
-	if sel := p.batch.Sel; sel != nil {
-		for i, at := range probe[:n] {
-			probe[i] = sel[at]
 		}
 	}
 }
@@ -355,7 +339,7 @@ func (p *probeSide) startUnknown(build *buildSide, state []rowState) bool {
 	p.unknown, p.at, p.within = true, 0, 0
 	p.lists = append(p.lists[:0], make([][]int32, len(p.groups))...)
 	found := false
-	all := append(append([]int32(nil), build.order...), build.nulls...)
+	all := slices.Concat(build.order, build.nulls)
 	for i := range p.groups {
 		switch {
 		case p.groups[i] == groupRefused || state[p.batch.Row(i)]&rowMatched != 0:
@@ -378,16 +362,4 @@ func (p *pairs) keep(sel []int32) {
 		p.probe[n], p.build[n] = p.probe[i], p.build[i]
 	}
 	p.probe, p.build = p.probe[:len(sel)], p.build[:len(sel)]
-}
-
-// keepTrue drops the candidates that are no pairs.
-func (p *pairs) keepTrue(verdicts []verdict) {
-	n := 0
-	for i, v := range verdicts {
-		if v == verdictTrue {
-			p.probe[n], p.build[n] = p.probe[i], p.build[i]
-			n++
-		}
-	}
-	p.probe, p.build = p.probe[:n], p.build[:n]
 }

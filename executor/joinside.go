@@ -34,30 +34,30 @@ func (s *joinSide) compile(keys, conds []*tipb.Expr, env *Env) (err error) {
 }
 
 // unifyKeys finds the types in which the keys of both sides are compared.
-func unifyKeys(left, right *joinSide) ([]*tipb.FieldType, error) {
-	out := make([]*tipb.FieldType, len(left.keys))
-	for i := range out {
-		l, r := left.keys[i].Type(), right.keys[i].Type()
-		common, err := commonType(l, r)
-		if err != nil {
+func unifyKeys(left, right *joinSide) (types []*tipb.FieldType, err error) {
+	types = make([]*tipb.FieldType, len(left.keys))
+	for i := range types {
+		if types[i], err = commonType(left.keys[i].Type(), right.keys[i].Type()); err != nil {
 			return nil, err
 		}
-		if !samePhysical(l, common) {
-			left.convert[i] = common
-		}
-		if !samePhysical(r, common) {
-			right.convert[i] = common
-		}
-		out[i] = common
 	}
-	return out, nil
+	left.compareAs(types)
+	right.compareAs(types)
+	return types, nil
 }
 
-func samePhysical(a, b *tipb.FieldType) bool {
-	if column.KindOf(a) != column.KindOf(b) {
-		return false
+// compareAs has the keys converted to types where they have another form.
+func (s *joinSide) compareAs(types []*tipb.FieldType) {
+	for i, key := range s.keys {
+		if !sameForm(key.Type(), types[i]) {
+			s.convert[i] = types[i]
+		}
 	}
-	return a.Tp != column.TypeDecimal || column.Scale(a) == column.Scale(b)
+}
+
+// sameForm reports whether columns of two types hold values in the same form.
+func sameForm(a, b *tipb.FieldType) bool {
+	return column.KindOf(a) == column.KindOf(b) && (a.Tp != column.TypeDecimal || column.Scale(a) == column.Scale(b))
 }
 
 // commonType is the type in which values of two types are equal as bytes if they are equal as numbers.
@@ -71,7 +71,7 @@ func commonType(l, r *tipb.FieldType) (*tipb.FieldType, error) {
 		return l, nil
 	case lk == column.Bytes || rk == column.Bytes:
 		return nil, &UnsupportedError{What: "join of a string with a number"}
-	case samePhysical(l, r):
+	case sameForm(l, r):
 		return l, nil
 	case lk == column.Float64 || rk == column.Float64:
 		return &tipb.FieldType{Tp: column.TypeDouble, Flen: 23, Decimal: -1}, nil

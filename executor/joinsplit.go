@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/spill"
@@ -19,11 +18,8 @@ import (
 // of the hash. All that a row can match is in its pair; so the parts' results together are the result. What a null-aware
 // join wants to know of the whole build side, whether it has rows and NULLs, is told to each part.
 type joinSplit struct {
-	desc     *tipb.Join
-	env      *Env
-	join     *hashJoin
-	keyTypes []*tipb.FieldType
-	depth    int
+	join  *hashJoin
+	depth int
 
 	parts   *partitions // of the side being read
 	sides   [2][]*spill.Run
@@ -50,7 +46,7 @@ func (s *joinSplit) splitBuild() (err error) {
 	b := s.join.build
 	s.started = true
 	if s.parts == nil {
-		if s.parts, err = newPartitions(&s.join.account, b.in.Fields(), s.keyTypes, s.depth); err != nil {
+		if s.parts, err = newPartitions(&s.join.account, b.in.Fields(), b.keyTypes, s.depth); err != nil {
 			return err
 		}
 	}
@@ -92,15 +88,20 @@ func (s *joinSplit) useful(all Batch, keys []arrow.Array) (Batch, []arrow.Array)
 }
 
 // finishBuild ends the build side.
-func (s *joinSplit) finishBuild() (err error) {
+func (s *joinSplit) finishBuild() error {
 	if err := s.splitBuild(); err != nil {
-		return err
-	}
-	if s.sides[sideBuild], err = s.parts.finishAll(); err != nil {
 		return err
 	}
 	b := s.join.build
 	b.grouper, b.cols, b.order, b.starts, b.nulls = nil, nil, nil, nil, nil
+	return s.finishSide(sideBuild)
+}
+
+// finishSide ends the files of the side being read.
+func (s *joinSplit) finishSide(side int) (err error) {
+	if s.sides[side], err = s.parts.finishAll(); err != nil {
+		return err
+	}
 	s.parts = nil
 	return s.join.set(0)
 }
@@ -108,17 +109,13 @@ func (s *joinSplit) finishBuild() (err error) {
 // splitProbe reads the other side to its end.
 func (s *joinSplit) splitProbe(ctx context.Context) (err error) {
 	p := s.join.probe
-	if s.parts, err = newPartitions(&s.join.account, p.in.Fields(), s.keyTypes, s.depth); err != nil {
+	if s.parts, err = newPartitions(&s.join.account, p.in.Fields(), s.join.build.keyTypes, s.depth); err != nil {
 		return err
 	}
 	if err := EachBatch(ctx, p.in, s.addProbe); err != nil {
 		return err
 	}
-	if s.sides[sideProbe], err = s.parts.finishAll(); err != nil {
-		return err
-	}
-	s.parts = nil
-	return s.join.set(0)
+	return s.finishSide(sideProbe)
 }
 
 func (s *joinSplit) addProbe(b Batch) (err error) {
@@ -157,10 +154,10 @@ func (s *joinSplit) nextBatch(ctx context.Context) (b Batch, err error) {
 			break
 		}
 		if width := s.pairsAtOnce(); width > 1 {
-			err = j.parallel.start(ctx, s.morsels(width), s.env, optimization.ParallelJoin)
+			err = j.parallel.start(ctx, s.morsels(width), j.env, optimization.ParallelJoin)
 			continue
 		}
-		if s.part, err = s.open(s.next, s.env); err == nil && j.parallel.accepted {
+		if s.part, err = s.open(s.next, j.env); err == nil && j.parallel.accepted {
 			AcceptMorsels(s.part.Operator)
 		}
 		s.next++
@@ -180,7 +177,7 @@ func (s *joinSplit) pairsAtOnce() int {
 	for _, run := range s.sides[sideBuild][s.next:] {
 		largest = max(largest, run.RawBytes()+run.Rows()*int64(tableRowBytes+8*len(s.join.build.in.Fields())))
 	}
-	return int(min(s.env.Memory.Share(2*spillAbove, math.MaxInt64)/largest, int64(fanOut-s.next)))
+	return int(min(s.join.env.Memory.Share(2*spillAbove, math.MaxInt64)/largest, int64(fanOut-s.next)))
 }
 
 // morsels hands over the remaining pairs. A pair that does not fit after all is split again by its worker.
@@ -189,7 +186,7 @@ func (s *joinSplit) morsels(width int) *Morsels {
 	s.next = fanOut
 	m := numberedMorsels(s.join.fields, fanOut-first, func(w *Worker, i int) (Operator, error) {
 		env := *w.Env
-		env.Spill = s.env.Spill
+		env.Spill = s.join.env.Spill
 		part, err := s.open(first+i, &env)
 		if err != nil {
 			return nil, err
@@ -223,17 +220,11 @@ func (s *joinSplit) open(pair int, env *Env) (*pairJoin, error) {
 	if err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
-	inputs := []Operator{p, b}
-	if s.join.buildLeft {
-		inputs = []Operator{b, p}
-	}
-	part, err := newHashJoin(s.desc, inputs, env)
+	part, err := s.join.over(b, p, env)
 	if err != nil {
-		return nil, errors.Join(err, closeAll(inputs))
+		return nil, errors.Join(err, b.Close(), p.Close())
 	}
-	part.output.need = s.join.output.need
 	part.split.depth = s.depth + 1
-	part.build.elsewhere = s.join.build.elsewhere
 	return &pairJoin{Operator: part, split: s, pair: pair}, nil
 }
 

@@ -105,7 +105,10 @@ func NextLoaded(ctx context.Context, s Scan) (Batch, error) {
 	if err != nil {
 		return Batch{}, err
 	}
-	return b, loadMissing(s, b)
+	for col := 0; col < len(b.Cols) && err == nil; col++ {
+		err = loadPlain(s, b, col)
+	}
+	return b, err
 }
 
 // parallelParts makes a morsel of each part.

@@ -100,17 +100,12 @@ func (s *scanSelection) NextRows(ctx context.Context) (Batch, error) {
 	}
 }
 
-// loadMissing decodes the columns of a scan's batch that are not there yet, or encoded, at its selected rows.
-func loadMissing(s Scan, b Batch) error {
-	for i, col := range b.Cols {
-		if col != nil && !column.IsEncoded(col) {
-			continue
-		}
-		if err := s.Load(i, b.Sel); err != nil {
-			return err
-		}
+// loadPlain decodes a column of a scan's batch at its selected rows, if it is not there yet, or encoded.
+func loadPlain(s Scan, b Batch, col int) error {
+	if b.Cols[col] != nil && !column.IsEncoded(b.Cols[col]) {
+		return nil
 	}
-	return nil
+	return s.Load(col, b.Sel)
 }
 
 // projection computes one column per expression.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/pingcap/tipb/go-tipb"
 )
@@ -45,23 +46,11 @@ func NewRollup(d *tipb.Expand2, steps []*tipb.Aggregation, in Operator, env *Env
 			return nil, errors.Join(err, r.closeSteps())
 		}
 		r.steps = append(r.steps, s)
-		if !sameForms(s.groups.Fields(), in.Fields()) {
+		if !slices.EqualFunc(s.groups.Fields(), in.Fields(), sameForm) {
 			return nil, errors.Join(&UnsupportedError{What: "Rollup step that changes the column types"}, r.closeSteps())
 		}
 	}
 	return r, nil
-}
-
-func sameForms(a, b []*tipb.FieldType) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for i, ft := range a {
-		if !sameForm(ft, b[i]) {
-			return false
-		}
-	}
-	return true
 }
 
 // AcceptMorsels overrides that of expand: each step must see all rows of its level.

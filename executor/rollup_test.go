@@ -54,7 +54,7 @@ func TestRollupMatchesExpand(t *testing.T) {
 				return NewValues(spillFields, slices.Clone(in)...), nil
 			}, env)
 			require.NoError(t, err)
-			require.True(t, sameForms(state, rows.Fields()))
+			require.True(t, slices.EqualFunc(state, rows.Fields(), sameForm))
 			return rollup(rows)
 		}, env)
 		require.NoError(t, err)

@@ -8,8 +8,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
-
-	"github.com/scree-db/scree/codec/column"
 )
 
 // frame places the frame of each row: rows counted from it (ROWS), or rows whose key is in a range about its own (RANGE).
@@ -112,18 +110,6 @@ func (w *window) newValueBound(b *frameBound, e *tipb.Expr) error {
 	}
 	b.descends, b.searches = mayDescend(e, ft, b.follow), []keySearch{{keys: w.log.newCursor()}}
 	return nil
-}
-
-// sameForm reports whether columns of two types hold values in the same form.
-func sameForm(a, b *tipb.FieldType) bool {
-	kind := column.KindOf(a)
-	if kind != column.KindOf(b) {
-		return false
-	}
-	if kind == column.Decimal64 || kind == column.Decimal128 || kind == column.Decimal256 {
-		return column.Scale(a) == column.Scale(b)
-	}
-	return true
 }
 
 func (f *frame) ahead() lookahead {
