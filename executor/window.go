@@ -59,10 +59,16 @@ type lookahead struct {
 	partition bool
 }
 
-func (l *lookahead) join(m lookahead) {
-	l.rows = max(l.rows, m.rows)
-	l.peers = l.peers || m.peers
-	l.partition = l.partition || m.partition
+// cover extends l to the rows that a bound of a frame depends on.
+func (l *lookahead) cover(b *frameBound) {
+	switch {
+	case b.tp == boundPeers, b.tp == boundValue && !b.follow:
+		l.peers = true
+	case b.tp == boundRows && b.follow:
+		l.rows = max(l.rows, b.rows)
+	case b.follow: // unbounded, or a value
+		l.partition = true
+	}
 }
 
 // span is a batch of the log on its way out. Rows are numbered from the beginning of the input; places that the functions'
@@ -220,8 +226,6 @@ func (w *window) forget() error {
 	return w.set(w.bytes())
 }
 
-var _ Operator = (*window)(nil)
-
 // windowColumns makes the log's columns: the input's, and those of expressions that are not among them.
 type windowColumns struct {
 	inputs int
@@ -242,6 +246,15 @@ func (c *windowColumns) add(e *tipb.Expr) (place int, ft *tipb.FieldType, err er
 		return 0, nil, err
 	}
 	return c.inputs + at, c.exprs.list[at].Type(), nil
+}
+
+// addAll is add for each of exprs.
+func (c *windowColumns) addAll(exprs []*tipb.Expr) (places []int, types []*tipb.FieldType, err error) {
+	places, types = make([]int, len(exprs)), make([]*tipb.FieldType, len(exprs))
+	for i := 0; i < len(exprs) && err == nil; i++ {
+		places[i], types[i], err = c.add(exprs[i])
+	}
+	return places, types, err
 }
 
 func (c *windowColumns) types() []*tipb.FieldType {

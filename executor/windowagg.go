@@ -27,7 +27,8 @@ import (
 // Each step is an Update or a Merge for all rows of the span at once. Simpler ways were to aggregate every frame from
 // nothing, which takes the rows times the width, and to subtract what leaves the frame, which only sums can.
 type frameAgg struct {
-	fn     funcPlan
+	f      *tipb.Expr
+	places []int // of the arguments in the log
 	state  []*tipb.FieldType
 	types  []*tipb.FieldType // of the arguments
 	merge  *tipb.Expr        // the function over states
@@ -70,20 +71,15 @@ func (w *window) newFrameAgg(f *tipb.Expr, env *Env) (windowFunc, error) {
 	if f.HasDistinct || len(f.OrderBy) > 0 || f.Tp == tipb.ExprType_GroupConcat {
 		return nil, &expr.UnsupportedError{What: "aggregate " + f.Tp.String() + " with DISTINCT or an order over a window"}
 	}
-	a := &frameAgg{fn: funcPlan{f: &plain}, env: env.Expr, frame: w.frame, rows: w.log.newCursor()}
-	for _, arg := range f.Children {
-		place, ft, err := w.eval.add(arg)
-		if err != nil {
-			return nil, err
-		}
-		a.fn.args, a.types = append(a.fn.args, place), append(a.types, ft)
-		a.args = append(a.args, column.NewBuilder(ft, 0))
-	}
+	a := &frameAgg{f: &plain, env: env.Expr, frame: w.frame, rows: w.log.newCursor()}
 	var err error
+	if a.places, a.types, err = w.eval.addAll(f.Children); err != nil {
+		return nil, err
+	}
 	if a.state, err = agg.PartialTypes(&plain); err != nil {
 		return nil, err
 	}
-	a.merge = merging(&plain, false, a.state)
+	a.args, a.merge = newBuilders(a.types), merging(&plain, false, a.state)
 	leaves, err := a.newLeaves()
 	if err != nil {
 		return nil, err
@@ -99,7 +95,7 @@ func (w *window) newFrameAgg(f *tipb.Expr, env *Env) (windowFunc, error) {
 	return a, err
 }
 
-func (a *frameAgg) newLeaves() (agg.Accumulator, error) { return agg.New(a.fn.f, a.types, a.env) }
+func (a *frameAgg) newLeaves() (agg.Accumulator, error) { return agg.New(a.f, a.types, a.env) }
 func (a *frameAgg) newMerged() (agg.Accumulator, error) { return agg.New(a.merge, a.state, a.env) }
 
 func (a *frameAgg) keepFrom(next int64) int64 {
@@ -143,18 +139,11 @@ func (a *frameAgg) wholeSpan(s *span) framePart {
 
 // one is the result for rows that have the same frame: a whole partition, or a group of peers.
 func (a *frameAgg) one(ctx context.Context, out agg.Accumulator, p *framePart) (arrow.Array, error) {
-	if err := a.foldTo(ctx, p.from, p.to); err != nil {
-		return nil, err
-	}
 	if a.low = p.from; a.frame.fixedStart() {
 		a.low = p.to
 	}
-	state, err := a.fold.acc.Partial(0, 1)
-	if err != nil {
-		return nil, err
-	}
 	out.Resize(1)
-	if err := out.Merge([]uint32{0}, state); err != nil {
+	if err := a.mergeFold(ctx, out, &framePart{from: p.from, to: p.to}); err != nil {
 		return nil, err
 	}
 	result, err := out.Final(0, 1)
@@ -260,7 +249,7 @@ func (a *frameAgg) foldTo(ctx context.Context, from, to int64) (err error) {
 		f.acc.Resize(1)
 		f.from, f.to = from, from
 	}
-	err = a.rows.each(ctx, f.to, to, func(b Batch, i, j int) error {
+	return a.rows.each(ctx, f.to, to, func(b Batch, i, j int) error {
 		args, err := a.arguments(b, i, j)
 		if err != nil {
 			return err
@@ -270,25 +259,16 @@ func (a *frameAgg) foldTo(ctx context.Context, from, to int64) (err error) {
 		}
 		return f.acc.Update(make([]uint32, j-i), args)
 	})
-	return err
 }
 
 // arguments are those of the rows [i, j) of b. They may use memory of args.
 func (a *frameAgg) arguments(b Batch, i, j int) ([]arrow.Array, error) {
-	if i > 0 || j < b.Rows {
-		for _, arg := range a.args {
-			arg.Reset()
-		}
-		if err := a.gather(b, i, j); err != nil {
-			return nil, err
-		}
-		return arrays(a.args), nil
+	if i == 0 && j == b.Rows {
+		return elementsAt(b.Cols, a.places), nil
 	}
-	out := make([]arrow.Array, len(a.args))
-	for k, place := range a.fn.args {
-		out[k] = b.Cols[place]
-	}
-	return out, nil
+	resetAll(a.args)
+	err := a.gather(b, i, j)
+	return arrays(a.args), err
 }
 
 // gather appends the arguments of the rows [i, j) of b to args.
@@ -297,7 +277,7 @@ func (a *frameAgg) gather(b Batch, i, j int) error {
 	if i > 0 || j < b.Rows {
 		rows = rowNumbers(j)[i:]
 	}
-	for k, place := range a.fn.args {
+	for k, place := range a.places {
 		if err := appendBounded(a.args[k], b.Cols[place], rows); err != nil {
 			return err
 		}
@@ -307,26 +287,19 @@ func (a *frameAgg) gather(b Batch, i, j int) error {
 
 // gatherLeaves fills args with the rows of the leaves.
 func (a *frameAgg) gatherLeaves(ctx context.Context, p *framePart) error {
-	for _, b := range a.args {
-		b.Reset()
-	}
-	take := func(b Batch, i, j int) error { return a.gather(b, i, j) }
-	if err := a.rows.each(ctx, p.lo, p.from, take); err != nil {
+	resetAll(a.args)
+	if err := a.rows.each(ctx, p.lo, p.from, a.gather); err != nil {
 		return err
 	}
-	return a.rows.each(ctx, p.to, p.hi, take)
+	return a.rows.each(ctx, p.to, p.hi, a.gather)
 }
 
 // makeTree fills the levels: the states of single rows, and then of treeFan of the level below each.
 func (a *frameAgg) makeTree(p *framePart) error {
 	a.levels = a.levels[:0]
 	n := int(p.leaves())
-	leaves, err := a.newLeaves()
+	leaves, err := a.leavesIn(numbered(n, 0))
 	if err != nil {
-		return err
-	}
-	leaves.Resize(n)
-	if err := leaves.Update(numbered(n, 0), arrays(a.args)); err != nil {
 		return err
 	}
 	for acc := leaves; ; {
@@ -348,6 +321,16 @@ func (a *frameAgg) makeTree(p *framePart) error {
 			return err
 		}
 	}
+}
+
+// leavesIn returns the states of the rows of args, each of which has its own group.
+func (a *frameAgg) leavesIn(groups []uint32) (agg.Accumulator, error) {
+	leaves, err := a.newLeaves()
+	if err != nil {
+		return nil, err
+	}
+	leaves.Resize(len(groups))
+	return leaves, leaves.Update(groups, arrays(a.args))
 }
 
 // numbered are the numbers 0 to n-1, each without its last bits.

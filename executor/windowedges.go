@@ -5,6 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
+
+	"github.com/scree-db/scree/codec/column"
 )
 
 // windowKey is an item of PARTITION BY or ORDER BY over the log's columns.
@@ -46,28 +48,17 @@ func (e *edges) lastStarts() (part, peer int64) {
 // add looks at a batch whose first row is base.
 func (e *edges) add(b Batch, base int64) {
 	e.changed = append(e.changed[:0], make([]edge, b.Rows)...)
-	keys := make([]arrow.Array, 0, len(e.partition)+len(e.order))
-	for _, list := range [2][]windowKey{e.partition, e.order} {
-		kind := edgePartition
-		if len(keys) >= len(e.partition) {
+	keys := slices.Concat(e.partition, e.order)
+	if e.last == nil {
+		e.last, e.changed[0], e.peerNo = make([]arrow.Array, len(keys)), edgePartition, 1
+	}
+	for i := range keys {
+		kind, a := edgePartition, b.Cols[keys[i].place]
+		if i >= len(e.partition) {
 			kind = edgePeers
 		}
-		for i := range list {
-			var before arrow.Array
-			if e.last != nil {
-				before = e.last[len(keys)]
-			}
-			keys = append(keys, b.Cols[list[i].place])
-			list[i].mark(e.changed, kind, keys[len(keys)-1], before)
-		}
-	}
-	if e.last == nil {
-		e.changed[0] |= edgePartition
-		e.peerNo = 1
-	}
-	e.last = gatherAll(nil, keys, []int32{int32(b.Rows - 1)})
-	if e.last == nil {
-		e.last = []arrow.Array{}
+		keys[i].mark(e.changed, kind, a, e.last[i])
+		e.last[i] = column.Gather(a, []int32{int32(b.Rows - 1)})
 	}
 	for i, c := range e.changed {
 		if c&edgePartition != 0 {

@@ -41,8 +41,7 @@ type boundType uint8
 
 const (
 	boundUnbounded boundType = iota
-	boundCurrent             // ROWS: the row itself
-	boundRows                // ROWS n
+	boundRows                // ROWS n; the row itself is 0 rows away
 	boundPeers               // RANGE: the row's peers
 	boundValue               // RANGE n
 )
@@ -83,7 +82,7 @@ func (w *window) newBound(b *frameBound, d *tipb.WindowFrameBound, rows bool) er
 	b.follow = d.Type == tipb.WindowBoundType_Following
 	switch {
 	case d.Type == tipb.WindowBoundType_CurrentRow && rows:
-		b.tp = boundCurrent
+		b.tp = boundRows
 	case d.Type == tipb.WindowBoundType_CurrentRow:
 		b.tp = boundPeers
 	case d.Unbounded:
@@ -112,24 +111,6 @@ func (w *window) newValueBound(b *frameBound, e *tipb.Expr) error {
 	return nil
 }
 
-func (f *frame) ahead() lookahead {
-	start, end := f.start.ahead(), f.end.ahead()
-	start.join(end)
-	return start
-}
-
-func (b *frameBound) ahead() lookahead {
-	switch {
-	case b.tp == boundPeers, b.tp == boundValue && !b.follow:
-		return lookahead{peers: true}
-	case b.tp == boundUnbounded, b.tp == boundValue:
-		return lookahead{partition: b.follow}
-	case b.tp == boundRows && b.follow:
-		return lookahead{rows: b.rows}
-	}
-	return lookahead{}
-}
-
 // fixedStart reports whether all rows of a partition have frames that begin where it does.
 func (f *frame) fixedStart() bool { return f.start.tp == boundUnbounded }
 
@@ -150,10 +131,7 @@ func (f *frame) place(ctx context.Context, s *span) error {
 
 // place finds the bounds of a span's rows: the first row of the frame, or, of an end, the first row behind it.
 func (b *frameBound) place(ctx context.Context, s *span, out []int64, end bool) error {
-	behind := int64(0)
-	if end {
-		behind = 1
-	}
+	offset := pick(b.follow, b.rows, -b.rows) + pick(end, 1, 0)
 	for i := range out {
 		row, from, to := s.base+int64(i), s.partFrom[i], s.partTo[i]
 		switch b.tp {
@@ -161,10 +139,8 @@ func (b *frameBound) place(ctx context.Context, s *span, out []int64, end bool) 
 			out[i] = pick(end, to, from)
 		case boundPeers:
 			out[i] = pick(end, s.peerTo[i], s.peerFrom[i])
-		case boundCurrent:
-			out[i] = row + behind
 		case boundRows:
-			out[i] = min(max(row+pick(b.follow, b.rows, -b.rows)+behind, from), to)
+			out[i] = min(max(row+offset, from), to)
 		case boundValue:
 			at, err := b.search(ctx, s, i, end)
 			if err != nil {

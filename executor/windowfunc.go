@@ -33,9 +33,10 @@ func (w *window) compile(d *tipb.Window, env *Env) (err error) {
 			if w.frame, err = w.newFrame(d.Frame); err != nil {
 				return err
 			}
-			w.ahead.join(w.frame.ahead())
+			w.ahead.cover(&w.frame.start)
+			w.ahead.cover(&w.frame.end)
 		}
-		fn, ahead, err := w.newFunc(f, env)
+		fn, err := w.newFunc(f, env)
 		if err != nil {
 			return err
 		}
@@ -44,7 +45,6 @@ func (w *window) compile(d *tipb.Window, env *Env) (err error) {
 		}
 		w.funcs = append(w.funcs, fn)
 		w.fields = append(w.fields, f.FieldType)
-		w.ahead.join(ahead)
 	}
 	if !w.ahead.peers && !slices.ContainsFunc(d.FuncDesc, func(f *tipb.Expr) bool { return dependsOnPeers(f.Tp, d.Frame) }) {
 		w.edges.order = nil
@@ -86,21 +86,21 @@ func HasFrame(tp tipb.ExprType) bool {
 	return true
 }
 
-func (w *window) newFunc(f *tipb.Expr, env *Env) (windowFunc, lookahead, error) {
+// newFunc compiles a function, and extends w.ahead to the rows that it needs beside its frame.
+func (w *window) newFunc(f *tipb.Expr, env *Env) (windowFunc, error) {
 	switch f.Tp {
 	case tipb.ExprType_RowNumber, tipb.ExprType_Rank, tipb.ExprType_DenseRank:
-		return w.newRank(f, lookahead{})
+		return newRank(f)
 	case tipb.ExprType_CumeDist, tipb.ExprType_PercentRank, tipb.ExprType_Ntile:
-		return w.newRank(f, lookahead{partition: true})
+		w.ahead.partition = true
+		return newRank(f)
 	case tipb.ExprType_Lead, tipb.ExprType_Lag, tipb.ExprType_FirstValue, tipb.ExprType_LastValue, tipb.ExprType_NthValue:
 		return w.newRowValue(f)
 	}
 	if agg.Slides(f) {
-		fn, err := w.newSlidingAgg(f, env)
-		return fn, lookahead{}, err
+		return w.newSlidingAgg(f, env)
 	}
-	fn, err := w.newFrameAgg(f, env)
-	return fn, lookahead{}, err
+	return w.newFrameAgg(f, env)
 }
 
 // rankFunc is a function of a row's place alone.
@@ -111,7 +111,7 @@ type rankFunc struct {
 	buckets int64                        // of NTILE
 }
 
-func (w *window) newRank(f *tipb.Expr, ahead lookahead) (windowFunc, lookahead, error) {
+func newRank(f *tipb.Expr) (windowFunc, error) {
 	r := &rankFunc{out: column.NewBuilder(f.FieldType, 0)}
 	want := column.Int64
 	switch f.Tp {
@@ -124,10 +124,10 @@ func (w *window) newRank(f *tipb.Expr, ahead lookahead) (windowFunc, lookahead, 
 	case tipb.ExprType_Ntile:
 		n, err := constCount(f, 0, 0)
 		if err != nil {
-			return nil, ahead, err
+			return nil, err
 		}
 		if r.buckets = n; n == 0 {
-			return nil, ahead, value.Errorf(codeWrongArguments, "Incorrect arguments to ntile")
+			return nil, value.Errorf(codeWrongArguments, "Incorrect arguments to ntile")
 		}
 		r.place = r.bucket
 	case tipb.ExprType_CumeDist:
@@ -136,9 +136,9 @@ func (w *window) newRank(f *tipb.Expr, ahead lookahead) (windowFunc, lookahead, 
 		want, r.share = column.Float64, percentRank
 	}
 	if kind := r.out.Kind; kind != want && (want != column.Int64 || kind != column.Uint64) {
-		return nil, ahead, &UnsupportedError{What: fmt.Sprintf("%s as type %d", f.Tp, f.FieldType.Tp)}
+		return nil, &UnsupportedError{What: fmt.Sprintf("%s as type %d", f.Tp, f.FieldType.Tp)}
 	}
-	return r, ahead, nil
+	return r, nil
 }
 
 // codeWrongArguments is MySQL's ER_WRONG_ARGUMENTS.
@@ -225,46 +225,44 @@ type rowValue struct {
 	pinned bool
 }
 
-func (w *window) newRowValue(f *tipb.Expr) (windowFunc, lookahead, error) {
+func (w *window) newRowValue(f *tipb.Expr) (windowFunc, error) {
 	if len(f.Children) == 0 {
-		return nil, lookahead{}, &UnsupportedError{What: f.Tp.String() + " without an argument"}
+		return nil, &UnsupportedError{What: f.Tp.String() + " without an argument"}
 	}
 	place, err := w.valueColumn(f, f.Children[0])
 	if err != nil {
-		return nil, lookahead{}, err
+		return nil, err
 	}
 	r := &rowValue{out: column.NewBuilder(f.FieldType, 0), place: place, otherwise: -1, rows: w.log.newCursor()}
 	count, err := constCount(f, 1, 1)
 	if err != nil {
-		return nil, lookahead{}, err
+		return nil, err
 	}
 	if len(f.Children) > 2 {
 		if r.otherwise, err = w.valueColumn(f, f.Children[2]); err != nil {
-			return nil, lookahead{}, err
+			return nil, err
 		}
 	}
-	ahead := lookahead{}
 	switch f.Tp {
 	case tipb.ExprType_Lead:
-		ahead.rows = count
-		r.target = r.offset(count)
+		w.ahead.rows = max(w.ahead.rows, count)
+		r.target = rowAtOffset(count)
 	case tipb.ExprType_Lag:
-		r.target = r.offset(-count)
+		r.target = rowAtOffset(-count)
 	case tipb.ExprType_FirstValue:
-		r.target, r.pinned = r.nth(0), w.frame.fixedStart()
+		r.target, r.pinned = nthOfFrame(0), w.frame.fixedStart()
 	case tipb.ExprType_LastValue:
-		r.target = r.lastOf
+		r.target = lastOfFrame
 	case tipb.ExprType_NthValue:
 		if count == 0 {
-			return nil, ahead, value.Errorf(codeWrongArguments, "Incorrect arguments to nth_value")
+			return nil, value.Errorf(codeWrongArguments, "Incorrect arguments to nth_value")
 		}
-		r.target, r.pinned = r.nth(count-1), w.frame.fixedStart()
+		r.target, r.pinned = nthOfFrame(count-1), w.frame.fixedStart()
 	}
 	if string(f.Val) == IgnoreNulls && count > 0 { // an offset of 0 is the current row, even if its value is NULL
-		fn, ahead := w.ignoringNulls(f, r, count)
-		return fn, ahead, nil
+		return w.ignoringNulls(f, r, count), nil
 	}
-	return r, ahead, nil
+	return r, nil
 }
 
 // valueColumn is the place of an expression whose values have the form of the function's.
@@ -276,25 +274,22 @@ func (w *window) valueColumn(f, e *tipb.Expr) (int, error) {
 	return place, err
 }
 
-func (r *rowValue) offset(rows int64) func(s *span, i int) (int64, bool) {
+func rowAtOffset(rows int64) func(s *span, i int) (int64, bool) {
 	return func(s *span, i int) (int64, bool) {
 		row := s.base + int64(i) + rows
-		r.low = max(r.low, row)
 		return row, row >= s.partFrom[i] && row < s.partTo[i]
 	}
 }
 
-func (r *rowValue) nth(n int64) func(s *span, i int) (int64, bool) {
+func nthOfFrame(n int64) func(s *span, i int) (int64, bool) {
 	return func(s *span, i int) (int64, bool) {
 		row := s.from[i] + n
-		r.low = max(r.low, row)
 		return row, row < s.to[i]
 	}
 }
 
-func (r *rowValue) lastOf(s *span, i int) (int64, bool) {
+func lastOfFrame(s *span, i int) (int64, bool) {
 	row := s.to[i] - 1
-	r.low = max(r.low, row)
 	return row, row >= s.from[i]
 }
 
@@ -312,6 +307,7 @@ func (r *rowValue) eval(_ context.Context, s *span) (arrow.Array, error) {
 	from := logPiece{} // that picked lists rows of
 	for i := range s.batch.Rows {
 		row, ok := r.target(s, i)
+		r.low = max(r.low, row)
 		if ok && row >= from.base && row < from.end {
 			r.picked = append(r.picked, int32(row-from.base))
 			continue

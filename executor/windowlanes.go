@@ -121,10 +121,7 @@ type lanedFunc struct {
 
 // inLanes wraps first, the compiled function f.
 func (w *window) inLanes(f *tipb.Expr, first windowFunc, env *Env) windowFunc {
-	create := func() (windowFunc, error) {
-		fn, _, err := w.newFunc(f, env) // finds its arguments among the log's columns
-		return fn, err
-	}
+	create := func() (windowFunc, error) { return w.newFunc(f, env) } // finds its arguments among the log's columns
 	return &lanedFunc{lanes: w.frame.lanes, funcs: []windowFunc{first}, create: create, results: column.NewBuilder(f.FieldType, 0)}
 }
 

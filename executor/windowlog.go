@@ -209,11 +209,9 @@ func (c *cursor) close() error {
 
 // forget lets go of batches that end before row.
 func (c *cursor) forget(row int64) {
-	n := 0
-	for n < len(c.held) && c.held[n].end <= row {
-		n++
+	for len(c.held) > 0 && c.held[0].end <= row {
+		c.held = c.held[1:]
 	}
-	c.held = c.held[n:]
 }
 
 // each calls f for the batches that have the rows [from, to), with the range of those rows in the batch.

@@ -67,12 +67,8 @@ func (a *frameAgg) mergeHalves(out agg.Accumulator, h *frameHalves, order []uint
 	if len(h.frames) == 0 {
 		return nil
 	}
-	totals, err := a.newLeaves()
+	totals, err := a.leavesIn(order)
 	if err != nil {
-		return err
-	}
-	totals.Resize(len(order))
-	if err := totals.Update(order, arrays(a.args)); err != nil {
 		return err
 	}
 	if err := totals.(agg.Runner).Run(h.restarts[:len(order)], nil, 0); err != nil {

@@ -37,18 +37,19 @@ type rowDatum struct {
 const rowDatumBytes = 64
 
 // ignoringNulls turns r, the function f with RESPECT NULLS, into the one with IGNORE NULLS. count is its second argument.
-func (w *window) ignoringNulls(f *tipb.Expr, r *rowValue, count int64) (windowFunc, lookahead) {
+func (w *window) ignoringNulls(f *tipb.Expr, r *rowValue, count int64) windowFunc {
 	v := &nonNullValue{rowValue: r, n: count, charge: w.chargeState}
 	v.fromEnd = f.Tp == tipb.ExprType_Lag || f.Tp == tipb.ExprType_LastValue
 	switch f.Tp {
 	case tipb.ExprType_Lead:
+		w.ahead.partition = true
 		v.bounds = func(s *span, i int) (int64, int64) { return s.base + int64(i) + 1, s.partTo[i] }
 	case tipb.ExprType_Lag:
 		v.bounds = func(s *span, i int) (int64, int64) { return s.partFrom[i], s.base + int64(i) }
 	default:
 		v.bounds = func(s *span, i int) (int64, int64) { return s.from[i], s.to[i] }
 	}
-	return v, lookahead{partition: f.Tp == tipb.ExprType_Lead}
+	return v
 }
 
 func (v *nonNullValue) keepFrom(next int64) int64 {

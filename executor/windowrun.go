@@ -32,11 +32,9 @@ func (a *frameAgg) run(ctx context.Context, s *span) (arrow.Array, error) {
 	}
 	n := s.batch.Rows
 	acc.Resize(n + 1) // the last one is for rows that are in no frame
-	before, row := a.total, s.to[n-1]
-	if first := s.from[0]; before.acc != nil && before.from == first {
-		row = before.to
-	} else {
-		before.acc, row = nil, first
+	before, row := a.total, a.total.to
+	if before.acc == nil || before.from != s.from[0] {
+		before.acc, row = nil, s.from[0]
 	}
 	next := 0
 	err = a.rows.each(ctx, row, s.to[n-1], func(b Batch, i, j int) error {

@@ -27,13 +27,11 @@ type slidingAgg struct {
 func (w *window) newSlidingAgg(f *tipb.Expr, env *Env) (_ windowFunc, err error) {
 	a := &slidingAgg{
 		head: w.log.newCursor(), tail: w.log.newCursor(), fixedStart: w.frame.fixedStart(), charge: w.chargeState,
-		places: make([]int, len(f.Children)), args: make([]arrow.Array, len(f.Children)), results: column.NewBuilder(f.FieldType, 0),
+		args: make([]arrow.Array, len(f.Children)), results: column.NewBuilder(f.FieldType, 0),
 	}
-	types := make([]*tipb.FieldType, len(f.Children))
-	for i, arg := range f.Children {
-		if a.places[i], types[i], err = w.eval.add(arg); err != nil {
-			return nil, err
-		}
+	var types []*tipb.FieldType
+	if a.places, types, err = w.eval.addAll(f.Children); err != nil {
+		return nil, err
 	}
 	a.state, err = agg.NewSliding(f, types, env.Expr)
 	return a, err
