@@ -71,20 +71,16 @@ func (e *evaluator) allowsWorkers(env *Env) bool {
 	return env.hasWorkers(optimization.ParallelAggregation) && !pushed && !anySerialExpr(e.sources)
 }
 
-// eval evaluates expression i on b, unless group has done so.
-func (e *evaluator) eval(i int, b Batch) (arrow.Array, error) {
-	if i < len(e.computed) && e.computed[i] != nil {
+// eval evaluates expression i on b, unless group has done so. encoded means that the caller accepts an encoded column. Computing
+// such a column again has no side effect.
+func (e *evaluator) eval(i int, b Batch, encoded bool) (arrow.Array, error) {
+	switch {
+	case i < len(e.computed) && e.computed[i] != nil:
 		return e.computed[i], nil
+	case encoded:
+		return e.exprs[i].EvalEncoded(b)
 	}
 	return e.exprs[i].Eval(b)
-}
-
-// evalEncoded is eval for a caller that accepts an encoded column. Computing such a column again has no side effect.
-func (e *evaluator) evalEncoded(i int, b Batch) (arrow.Array, error) {
-	if i < len(e.computed) && e.computed[i] != nil {
-		return e.computed[i], nil
-	}
-	return e.exprs[i].EvalEncoded(b)
 }
 
 // isStable reports whether the columns that dense returns for b outlive the next batch.
@@ -100,12 +96,12 @@ func (e *evaluator) dense(b Batch, allowEncoded bool) ([]arrow.Array, error) {
 	for i := range e.exprs {
 		var err error
 		if e.cols[i] = nil; allowEncoded && (e.encoded[i] || e.firsts[i] && b.Sel == nil && e.sources[i].Tp == tipb.ExprType_ColumnRef) {
-			e.cols[i], err = e.evalEncoded(i, b)
+			e.cols[i], err = e.eval(i, b, true)
 		}
 		_, picked := e.cols[i].(*column.Picked)
 		accepted := picked && e.firsts[i] || i < len(e.keys) && !e.args[i] && e.grouper.Numbers(e.cols[i])
 		if err == nil && (e.cols[i] == nil || column.IsEncoded(e.cols[i]) && !(accepted && isCompactable(e.cols[i], b.Sel))) {
-			e.cols[i], err = e.eval(i, b)
+			e.cols[i], err = e.eval(i, b, false)
 		}
 		if err != nil {
 			return nil, err
@@ -130,12 +126,7 @@ func (e *evaluator) group(t *groupTable, b Batch) (ok bool, err error) {
 	keys := e.keys
 	for i := range keys {
 		isColumn := e.sources[i].Tp == tipb.ExprType_ColumnRef
-		if isColumn || e.encoded[i] {
-			keys[i], err = e.exprs[i].EvalEncoded(b)
-		} else {
-			keys[i], err = e.exprs[i].Eval(b)
-		}
-		if err != nil {
+		if keys[i], err = e.eval(i, b, isColumn || e.encoded[i]); err != nil {
 			return false, err
 		}
 		if !isColumn && !column.IsEncoded(keys[i]) {
@@ -165,18 +156,11 @@ func (e *evaluator) group(t *groupTable, b Batch) (ok bool, err error) {
 // arguments evaluates the arguments of the aggregate functions on b, without compacting the selected rows.
 func (e *evaluator) arguments(b Batch) (err error) {
 	for i := range e.exprs {
-		switch {
-		case !e.args[i]:
-		case e.encoded[i]:
-			e.cols[i], err = e.evalEncoded(i, b)
-		default:
-			e.cols[i], err = e.eval(i, b)
-		}
-		if err != nil {
-			return err
+		if e.args[i] && err == nil {
+			e.cols[i], err = e.eval(i, b, e.encoded[i])
 		}
 	}
-	return nil
+	return err
 }
 
 // supportsRuns reports whether every function of t can aggregate a whole run at once.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -30,7 +31,7 @@ type Broadcast struct {
 	spare int64                     // of these, kept for the table
 	table atomic.Pointer[joinTable] // nil: nobody has asked for it yet; may be read without mu
 
-	copies copies
+	copies sync.Map // from places to *copyAt
 }
 
 // ErrNoRoom says that there is not enough memory for a Broadcast, where it was made or where a copy was wanted.
@@ -68,10 +69,8 @@ func ReadBroadcast(r *tipb.ExchangeReceiver, memory *Memory) (*Broadcast, error)
 	if len(fields) == 0 {
 		return nil, errors.New("executor: a receiver without columns")
 	}
-	for i, ft := range fields {
-		if ft == nil {
-			return nil, fmt.Errorf("executor: column %d of a receiver has no type", i)
-		}
+	if i := slices.Index(fields, nil); i >= 0 {
+		return nil, fmt.Errorf("executor: column %d of a receiver has no type", i)
 	}
 	var batches []Batch
 	for i, data := range r.GetEncodedTaskMeta() {
@@ -150,7 +149,7 @@ func (b *Broadcast) charge(n int64) error {
 
 // Close gives the memory back and closes the copies, when no tree uses it any more.
 func (b *Broadcast) Close() {
-	b.copies.close()
+	b.closeCopies()
 	b.memory.Shrink(b.held)
 	b.held = 0
 }

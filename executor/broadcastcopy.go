@@ -10,12 +10,6 @@ import (
 // Copy is what has been made of a Broadcast's rows for trees in another place.
 type Copy interface{ Close() }
 
-// copies are those of one Broadcast.
-type copies struct {
-	mu sync.Mutex
-	at map[any]*copyAt
-}
-
 // copyAt is the copy in one place, or why there is none.
 type copyAt struct {
 	mu   sync.Mutex // held while the copy is made
@@ -26,7 +20,7 @@ type copyAt struct {
 // CopyAt is the copy in a place: the first call for a place has it made, and others wait for that. A place without room is not
 // asked again. The copy is closed with b, or by DropCopy.
 func (b *Broadcast) CopyAt(place any, make func(fields []*tipb.FieldType, rows []Batch) (Copy, error)) (Copy, error) {
-	c := b.copies.of(place)
+	c := b.copyIn(place)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.copy != nil || c.err != nil {
@@ -44,7 +38,7 @@ func (b *Broadcast) CopyAt(place any, make func(fields []*tipb.FieldType, rows [
 
 // DropCopy closes a copy that has turned out to be gone; the next CopyAt makes another.
 func (b *Broadcast) DropCopy(place any, gone Copy) {
-	c := b.copies.of(place)
+	c := b.copyIn(place)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.copy == gone {
@@ -53,25 +47,16 @@ func (b *Broadcast) DropCopy(place any, gone Copy) {
 	}
 }
 
-func (c *copies) of(place any) *copyAt {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.at == nil {
-		c.at = map[any]*copyAt{}
-	}
-	if c.at[place] == nil {
-		c.at[place] = new(copyAt)
-	}
-	return c.at[place]
+func (b *Broadcast) copyIn(place any) *copyAt {
+	c, _ := b.copies.LoadOrStore(place, new(copyAt))
+	return c.(*copyAt)
 }
 
-func (c *copies) close() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, at := range c.at {
-		if at.copy != nil {
-			at.copy.Close()
-			at.copy = nil
+func (b *Broadcast) closeCopies() {
+	for _, at := range b.copies.Range {
+		if c := at.(*copyAt); c.copy != nil {
+			c.copy.Close()
+			c.copy = nil
 		}
 	}
 }

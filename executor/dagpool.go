@@ -80,12 +80,7 @@ type pooledScan struct {
 	idle *sync.Pool // nil after Close
 }
 
-func (s *pooledScan) Next(ctx context.Context) (Batch, error) {
-	if s.idle == nil {
-		return Batch{}, io.EOF
-	}
-	return s.scan.Next(ctx)
-}
+func (s *pooledScan) Next(ctx context.Context) (Batch, error) { return NextLoaded(ctx, s) }
 
 func (s *pooledScan) NextRows(ctx context.Context) (Batch, error) {
 	if s.idle == nil {

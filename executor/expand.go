@@ -23,8 +23,6 @@ type expand struct {
 	cols   []arrow.Array
 }
 
-var _ Operator = (*expand)(nil)
-
 // levelsMax bounds how often a row is put out.
 const levelsMax = 256
 
@@ -81,8 +79,5 @@ func (x *expand) Next(ctx context.Context) (Batch, error) {
 	}
 	level := x.levels[x.next]
 	x.next++
-	if err := evalAll(level, x.batch, x.cols); err != nil {
-		return Batch{}, err
-	}
-	return Batch{Cols: x.cols, Sel: x.batch.Sel, Rows: x.batch.Rows}, nil
+	return project(level, x.batch, x.cols)
 }

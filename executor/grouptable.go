@@ -155,14 +155,11 @@ func (p *groupPlan) overState() *groupPlan {
 			fn.args = append(fn.args, at)
 			at++
 		}
-		if fn.isOrderedConcat() {
-			fn.merge, fn.spilledRows = true, true
-			q.funcs = append(q.funcs, fn)
-			continue
-		}
-		fn.f, fn.types, fn.merge = merging(fn.f, fn.partial, state), state, true
-		if n := len(fn.f.Children); n > len(state) {
-			fn.types = append(slices.Clone(state), fn.f.Children[n-1].FieldType)
+		if fn.merge, fn.spilledRows = true, fn.isOrderedConcat(); !fn.spilledRows {
+			fn.f, fn.types = merging(fn.f, fn.partial, state), state
+			if n := len(fn.f.Children); n > len(state) {
+				fn.types = append(slices.Clone(state), fn.f.Children[n-1].FieldType)
+			}
 		}
 		q.funcs = append(q.funcs, fn)
 	}
@@ -187,15 +184,8 @@ func merging(f *tipb.Expr, partial bool, state []*tipb.FieldType) *tipb.Expr {
 
 // countsRows tells COUNT of constants that are not NULL, like COUNT(*): its arguments need not be looked at.
 func countsRows(f *tipb.Expr) bool {
-	if f.Tp != tipb.ExprType_Count || f.HasDistinct || agg.Merges(f) {
-		return false
-	}
-	for _, arg := range f.Children {
-		if arg.Tp != tipb.ExprType_Int64 && arg.Tp != tipb.ExprType_Uint64 {
-			return false
-		}
-	}
-	return true
+	mayBeNull := func(arg *tipb.Expr) bool { return arg.Tp != tipb.ExprType_Int64 && arg.Tp != tipb.ExprType_Uint64 }
+	return f.Tp == tipb.ExprType_Count && !f.HasDistinct && !agg.Merges(f) && !slices.ContainsFunc(f.Children, mayBeNull)
 }
 
 // exprSet compiles expressions, equal ones once.

@@ -62,16 +62,10 @@ func loadPairs(pairs *kvbatch.Pairs, c *tipb.ColumnInfo, sel []int32, b *column.
 	}
 	const binaryCollation = 63
 	isText := c.Collation != binaryCollation && c.Collation != -binaryCollation
-	count := pairs.Len()
-	if sel != nil {
-		count = len(sel)
-	}
-	for k := range count {
-		i := k
-		if sel != nil {
-			i = int(sel[k])
-			b.SkipTo(i)
-		}
+	rows := Batch{Sel: sel, Rows: pairs.Len()}
+	for k := range rows.Len() {
+		i := rows.Row(k)
+		b.SkipTo(i)
 		s := from.At(i)
 		if c.ColumnId == dag.ColumnKeyInKeyspace {
 			s = s[min(len(s), dag.KeyspacePrefixLen):]

@@ -110,7 +110,11 @@ func (s *Stats) observe(e *tipb.Executor, op Operator) Operator {
 	}
 	sum := &Summary{}
 	s.m[e] = sum
-	o := observed{decorator: decorator{op}, meter: &s.meter, sum: sum}
+	return newObserved(op, &s.meter, sum)
+}
+
+func newObserved(op Operator, m *meter, sum *Summary) Operator {
+	o := observed{decorator: decorator{op}, meter: m, sum: sum}
 	if scan, ok := op.(Scan); ok {
 		return &observedScan{observed: o, scan: scan}
 	}
@@ -141,11 +145,7 @@ func (o *observed) observe(ctx context.Context, next func(context.Context) (Batc
 func (o *observed) inWorker(w *Worker, in Operator) (Operator, error) {
 	s := &workerSummary{of: o.sum}
 	w.summaries = append(w.summaries, s)
-	own := observed{decorator: decorator{in}, meter: &w.meter, sum: &s.Summary}
-	if scan, ok := in.(Scan); ok {
-		return &observedScan{observed: own, scan: scan}, nil
-	}
-	return &own, nil
+	return newObserved(in, &w.meter, &s.Summary), nil
 }
 
 func (o *observed) measure(f func()) { o.meter.measure(o.sum, f) }

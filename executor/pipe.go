@@ -137,10 +137,15 @@ func (p *projection) Next(ctx context.Context) (Batch, error) {
 	if err != nil {
 		return Batch{}, withCopy(err, p.desc, newProjection)
 	}
-	if err := evalAll(p.exprs, b, p.cols); err != nil {
+	return project(p.exprs, b, p.cols)
+}
+
+// project returns the rows of b with the values of expressions as their columns, which it stores in cols.
+func project(exprs []expr.Expr, b Batch, cols []arrow.Array) (Batch, error) {
+	if err := evalAll(exprs, b, cols); err != nil {
 		return Batch{}, err
 	}
-	return Batch{Cols: p.cols, Sel: b.Sel, Rows: b.Rows}, nil
+	return Batch{Cols: cols, Sel: b.Sel, Rows: b.Rows}, nil
 }
 
 // evalAll evaluates expressions into out.
@@ -185,19 +190,20 @@ func (l *limit) Next(ctx context.Context) (Batch, error) {
 		return Batch{}, err
 	}
 	if n := uint64(b.Len()); n > l.left {
-		b.Sel = l.head(b, int(l.left))
+		l.sel = selectedRows(l.sel, b, 0, int(l.left))
+		b.Sel = l.sel
 	}
 	l.left -= uint64(b.Len())
 	return b, nil
 }
 
-// head selects the first n selected rows.
-func (l *limit) head(b Batch, n int) []int32 {
-	l.sel = l.sel[:0]
-	for i := range n {
-		l.sel = append(l.sel, int32(b.Row(i)))
+// selectedRows returns the selected rows [from, to) of b, in the memory of sel.
+func selectedRows(sel []int32, b Batch, from, to int) []int32 {
+	sel = sel[:0]
+	for i := from; i < to; i++ {
+		sel = append(sel, int32(b.Row(i)))
 	}
-	return l.sel
+	return sel
 }
 
 // values returns batches that are there already.

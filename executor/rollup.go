@@ -72,10 +72,7 @@ func (r *rollup) Next(ctx context.Context) (Batch, error) {
 				return Batch{}, err
 			}
 		}
-		if err := evalAll(r.levels[r.level], b, r.cols); err != nil {
-			return Batch{}, err
-		}
-		return Batch{Cols: r.cols, Sel: b.Sel, Rows: b.Rows}, nil
+		return project(r.levels[r.level], b, r.cols)
 	}
 }
 

@@ -1,6 +1,8 @@
 package executor
 
 import (
+	"slices"
+
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -35,12 +37,10 @@ func (r *RowBuffer) Append(b Batch) error {
 	}
 	rowBytes := column.Size(b)/int64(max(b.Rows, 1)) + 1
 	perFrame := int(max(bufferFrame/rowBytes, 1))
-	for len(rows) > 0 {
-		n := min(perFrame, len(rows))
-		if err := r.add(column.Compact(Batch{Cols: b.Cols, Sel: rows[:n], Rows: b.Rows})); err != nil {
+	for frame := range slices.Chunk(rows, perFrame) {
+		if err := r.add(batchOfRows(b.Cols, frame)); err != nil {
 			return err
 		}
-		rows = rows[n:]
 	}
 	return nil
 }

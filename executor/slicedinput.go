@@ -35,10 +35,7 @@ func (s *batchSlicer) read(ctx context.Context, in Operator, n int) (b Batch, er
 	} else if s.withhold != nil && s.next == 0 {
 		s.withhold(-1)
 	}
-	s.sel = s.sel[:0]
-	for i := from; i < to; i++ {
-		s.sel = append(s.sel, int32(b.Row(i)))
-	}
+	s.sel = selectedRows(s.sel, b, from, to)
 	b.Sel = s.sel
 	return b, nil
 }

@@ -175,11 +175,8 @@ func (s *sorter) comparerOf(level int) func(i, j int) int {
 	return s.compare[level]
 }
 
-// sortRun sorts rows that have the same word at level.
+// sortRun sorts two or more rows that have the same word at level.
 func (s *sorter) sortRun(rows []int32, level int) {
-	if len(rows) < 2 {
-		return
-	}
 	if s.exact[level] {
 		s.sort(rows, s.after(level))
 		return

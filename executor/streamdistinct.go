@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 )
 
@@ -68,11 +67,7 @@ func (s *streamDistinct) Next(ctx context.Context) (Batch, error) {
 			return Batch{}, err
 		}
 		if len(firsts) > 0 {
-			out := make([]arrow.Array, len(s.outputs))
-			for i, at := range s.outputs {
-				out[i] = cols[at]
-			}
-			return Batch{Cols: gatherAll(nil, out, firsts), Rows: len(firsts)}, nil
+			return batchOfRows(elementsAt(cols, s.outputs), firsts), nil
 		}
 	}
 }
