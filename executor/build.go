@@ -102,10 +102,13 @@ func (b *builder) buildSides(d *tipb.Join, left, right *tipb.Executor, need need
 	return []Operator{l, r}, nil
 }
 
-func closeAll(ops []Operator) error {
+func closeAll(ops []Operator) error { return releaseAll(ops, Operator.Close) }
+
+// releaseAll calls release for each element, also after an error, and joins the errors.
+func releaseAll[T any](list []T, release func(T) error) error {
 	var errs []error
-	for _, op := range ops {
-		errs = append(errs, op.Close())
+	for _, x := range list {
+		errs = append(errs, release(x))
 	}
 	return errors.Join(errs...)
 }

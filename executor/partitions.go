@@ -92,11 +92,7 @@ func (p *partitions) abort() error {
 	if p == nil {
 		return nil
 	}
-	var errs []error
-	for i := range p.files {
-		errs = append(errs, p.files[i].Abort())
-	}
-	return errors.Join(errs...)
+	return releaseAll(p.files[:], (*spill.Writer).Abort)
 }
 
 // runSource is an operator over a run.

@@ -87,11 +87,7 @@ func (r *rollup) source() Operator {
 func (r *rollup) Close() error { return errors.Join(r.closeSteps(), r.expand.Close()) }
 
 func (r *rollup) closeSteps() error {
-	var errs []error
-	for _, s := range r.steps {
-		errs = append(errs, s.groups.Close())
-	}
-	return errors.Join(errs...)
+	return releaseAll(r.steps, func(s *rollupStep) error { return s.groups.Close() })
 }
 
 // feed pushes b into the aggregation, which must consume it without producing output.

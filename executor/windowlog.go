@@ -94,10 +94,7 @@ func (l *rowLog) forget(row int64) error {
 }
 
 func (l *rowLog) close() error {
-	var errs []error
-	for _, c := range l.cursors {
-		errs = append(errs, c.close())
-	}
+	errs := []error{releaseAll(l.cursors, (*cursor).close)}
 	for _, p := range l.pieces {
 		if p.run != nil {
 			errs = append(errs, p.run.Remove())
