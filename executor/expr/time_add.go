@@ -111,7 +111,7 @@ func textInterval(s []byte, unit value.Unit) (value.Interval, bool) {
 
 func unitIsComposite(u value.Unit) bool { return u >= value.UnitSecondMicrosecond }
 
-// move stores t, moved by the interval of row i. clock tells whether t has a time of day.
+// move stores t, moved by the interval of row i. clock is true if t has a time of day.
 func (d *dateAdd) move(f *frame, i int, t value.Time, clock bool) error {
 	iv, unit, ok, err := d.span(f, i)
 	if err != nil {

@@ -74,7 +74,7 @@ func dateFormatRow(f *frame, i int) error {
 	return f.putAppended(i, out)
 }
 
-// shownTime is what a pattern shows: a datetime, or a duration, which has the zero date and whose hours may exceed a day.
+// shownTime is the value to format: a datetime, or a duration, which has the zero date and whose hours may exceed a day.
 type shownTime struct {
 	value.Time
 	isDuration bool
