@@ -63,16 +63,24 @@ func (h *havingFilter) output(t *groupTable, from, to int) (Batch, error) {
 }
 
 // apply selects the groups of a dense batch that satisfy the conditions or may be incomplete. The first has the number from.
+// The conditions never see an incomplete group, whose value could raise an error that the complete one does not.
 func (h *havingFilter) apply(b Batch, from int) (Batch, error) {
 	if h == nil || h.unknown {
 		return b, nil
 	}
+	flags := h.incomplete[from:][:b.Rows]
+	b.Sel = make([]int32, 0, b.Rows)
+	for i, incomplete := range flags {
+		if !incomplete {
+			b.Sel = append(b.Sel, int32(i))
+		}
+	}
 	passed, err := h.filter.Apply(b)
-	if err != nil || passed == nil {
+	if err != nil {
 		return b, err
 	}
-	b.Sel = []int32{}
-	for i, incomplete := range h.incomplete[from:][:b.Rows] {
+	b.Sel = make([]int32, 0, len(passed)+b.Rows-len(b.Sel))
+	for i, incomplete := range flags {
 		holds := len(passed) > 0 && int(passed[0]) == i
 		if holds {
 			passed = passed[1:]

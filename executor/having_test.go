@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 
@@ -75,4 +76,23 @@ func TestHavingPushdownKeepsQualifyingGroups(t *testing.T) {
 		batches := len(stores[0]) + len(stores[1]) + len(stores[2])
 		require.LessOrEqual(t, passed, held+2*batches)
 	})
+}
+
+// The first group of a batch may have more rows elsewhere. Its partial count of 1 would overflow the condition.
+func TestHavingPushdownDoesNotEvaluateIncompleteGroups(t *testing.T) {
+	fields, keys := types(bigint), []int64{1, 2, 2, 3, 3, 3, 4, 4}
+	in := batchesOf(column.BatchSize, fields, len(keys), func(i int, out []*column.Builder) { out[0].AppendInt64(keys[i]) })
+	overflows := call(tipb.ScalarFuncSig_MinusInt, intConst(math.MinInt64), call(tipb.ScalarFuncSig_EQInt, col(0, bigint), intConst(1)))
+	root := &tipb.Executor{Tp: tipb.ExecType_TypeSelection}
+	root.Selection = OfWholeGroups(exprs(call(tipb.ScalarFuncSig_LTInt, overflows, intConst(0)),
+		call(tipb.ScalarFuncSig_GEInt, col(0, bigint), intConst(3))))
+	root.Selection.Child = aggOf(leaf(0), exprs(col(0, bigint)), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
+	env := testEnv()
+	env.Partial, env.Repeats = true, true
+	op, err := Build(root, func(*tipb.Executor) (Operator, error) { return keyScan{NewValues(fields, in...)}, nil }, env)
+	require.NoError(t, err)
+	rows, err := drain(t, op)
+	require.NoError(t, err)
+	require.NoError(t, op.Close())
+	require.Equal(t, []string{"1,1", "3,3", "2,4"}, rows)
 }
