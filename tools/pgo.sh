@@ -28,7 +28,7 @@ sysbench=(sysbench oltp_write_only --mysql-host=127.0.0.1 --mysql-port="$port" -
 "${sysbench[@]}" prepare >/dev/null
 record write "${sysbench[@]}" --threads=8 --time=14 run
 
-tpcc=(bin/go-tpc tpcc -H 127.0.0.1 -P "$port" -U root -D oltp --warehouses 1 -T 8)
+tpcc=(bin/go-tpc tpcc -H 127.0.0.1 -P "$port" -U root -D oltp --conn-params tls=false --warehouses 1 -T 8)
 "${tpcc[@]}" prepare --no-check >/dev/null
 record tpcc "${tpcc[@]}" run --time 14s
 

@@ -52,7 +52,7 @@ once() { "$@" && touch "$dir/done"; }
 
 sysbench=(sysbench --mysql-host=127.0.0.1 --mysql-port="$port" --mysql-user=root --mysql-db=serial --tables=16 --table-size=20000
   --rand-type=uniform --time=$((warmup + duration + 1)))
-tpcc=(bin/go-tpc tpcc -H 127.0.0.1 -P "$port" -U root -D serial --warehouses 4)
+tpcc=(bin/go-tpc tpcc -H 127.0.0.1 -P "$port" -U root -D serial --conn-params tls=false --warehouses 4)
 
 # prepare_sysbench [split] creates the tables. Small tables share a region, so splits stand in for those of a large database.
 prepare_sysbench() {

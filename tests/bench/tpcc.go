@@ -24,9 +24,10 @@ var tpcc = suite{size: "warehouses", unit: "new orders/s", prepare: prepareTPCC,
 // tpccSerializable is the workload that runs TPC-C at the isolation level SERIALIZABLE.
 const tpccSerializable = "serializable"
 
+// tpccArgs turns TLS off. go-tpc uses it if a server offers it, which Scree does by default and its peers here do not.
 func tpccArgs(s server, warehouses, threads int, do string, more ...string) []string {
 	return append([]string{"tpcc", do, "-H", "127.0.0.1", "-P", strconv.Itoa(s.port()), "-U", "root", "-D", "oltp",
-		"--warehouses", strconv.Itoa(warehouses), "-T", strconv.Itoa(threads)}, more...)
+		"--conn-params", "tls=false", "--warehouses", strconv.Itoa(warehouses), "-T", strconv.Itoa(threads)}, more...)
 }
 
 // prepareTPCC makes go-tpc create the tables and write their rows to CSV files, and loads those with LOAD DATA. go-tpc's own INSERT
