@@ -84,8 +84,8 @@ func TestHavingPushdownDoesNotEvaluateIncompleteGroups(t *testing.T) {
 	in := batchesOf(column.BatchSize, fields, len(keys), func(i int, out []*column.Builder) { out[0].AppendInt64(keys[i]) })
 	overflows := call(tipb.ScalarFuncSig_MinusInt, intConst(math.MinInt64), call(tipb.ScalarFuncSig_EQInt, col(0, bigint), intConst(1)))
 	root := &tipb.Executor{Tp: tipb.ExecType_TypeSelection}
-	root.Selection = OfWholeGroups(exprs(call(tipb.ScalarFuncSig_LTInt, overflows, intConst(0)),
-		call(tipb.ScalarFuncSig_GEInt, col(0, bigint), intConst(3))))
+	shifted := call(tipb.ScalarFuncSig_PlusInt, overflows, col(0, bigint))
+	root.Selection = OfWholeGroups(exprs(call(tipb.ScalarFuncSig_GEInt, shifted, intConst(math.MinInt64+3))))
 	root.Selection.Child = aggOf(leaf(0), exprs(col(0, bigint)), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
 	env := testEnv()
 	env.Partial, env.Repeats = true, true

@@ -12,6 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/spill"
 )
 
 // lowerThresholds makes small inputs take the paths of large ones in env.
@@ -49,18 +50,20 @@ func TestParallelDistinctWithEmptyPartitions(t *testing.T) {
 	}
 }
 
-// An outer join returns the unmatched rows of a batch after the matched ones, so a group is not complete in between.
+// An outer join returns the unmatched rows of a batch after the matched ones, so a group is not complete in between. The groups
+// outgrow the memory, so the table is flushed there.
 func TestHavingOverOuterJoinSeesWholeGroups(t *testing.T) {
-	const groups = 40
+	const groups = 20000
 	key := call(tipb.ScalarFuncSig_IntDivideInt, col(0, bigint), intConst(2))
-	join := joinOf(tipb.JoinType_TypeLeftOuterJoin, exprs(col(0, bigint)), exprs(col(0, bigint)))
+	parity := call(tipb.ScalarFuncSig_BitAndSig, col(0, bigint), intConst(1))
+	join := joinOf(tipb.JoinType_TypeLeftOuterJoin, exprs(parity), exprs(col(0, bigint)))
 	having := OfWholeGroups(exprs(call(tipb.ScalarFuncSig_EQInt, col(0, bigint), intConst(2))))
 	having.Child = aggOf(join, exprs(key), fn(tipb.ExprType_Count, bigint, col(0, bigint)))
-	env := lowerThresholds(testEnv())
-	env.Partial, env.Repeats = true, true
+	env := lowerThresholds(spilling(&spill.MemFS{}, 256<<10))
+	env.Partial, env.Repeats, env.Spill = true, true, nil
 	// Each group has two rows, of which the first has a match.
-	left := integerRows(2*groups, 2*groups, func(i int) int { return i })
-	right := integerRows(groups, groups, func(i int) int { return 2 * i })
+	left := integerRows(80, 2*groups, func(i int) int { return i })
+	right := integerRows(1, 1, func(int) int { return 0 })
 	total := 0
 	for _, row := range integerResult(t, env, &tipb.Executor{Tp: tipb.ExecType_TypeSelection, Selection: having}, left, right) {
 		count, _, _ := strings.Cut(row, ",")
