@@ -159,7 +159,7 @@ func (a *aggregation) consume(ctx context.Context) error {
 	for a.parallel == nil {
 		b, err := a.eval.next(ctx)
 		switch {
-		case err == io.EOF:
+		case errors.Is(err, io.EOF):
 			return errors.Join(a.endSample(ctx), a.finish(ctx, 0))
 		case AsMorsels(err) != nil:
 			a.eval.source.err = err

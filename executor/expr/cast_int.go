@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"errors"
 	"math"
 	"math/bits"
 	"strconv"
@@ -266,7 +267,7 @@ func (f *frame) putDur(i int, d value.Duration, err error) error {
 
 // conversionError deals with the error, if any, that came with the time at row i. Only a partial value stays.
 func (f *frame) conversionError(i int, err error, partial bool) error {
-	switch failure, ok := err.(*value.Error); {
+	switch failure, ok := errors.AsType[*value.Error](err); {
 	case !ok:
 		return err
 	case partial:
