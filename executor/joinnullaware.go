@@ -20,7 +20,7 @@ import (
 // side. The join evaluates its conditions on these candidates, until the result of the left row is decided.
 //
 // A table that does not fit in memory is made piece by piece for each probe batch. A batch then hashes each build row once, but
-// its candidates remain the same.
+// its candidates remain the same. If the join also has a rangeJoin, the rows of a batch use whichever gives them fewer candidates.
 //
 // Precondition: the join is an anti or mark join, keys have many build rows or there is no key, and no condition is volatile.
 type nullAwareIndex struct {
@@ -42,6 +42,8 @@ type operandTable struct {
 	entries []operandEntry
 	heads   []int32      // the first entry of each chain, or noEntry
 	ignored []operandSet // the sets of operands that the hashes of the entries omit, ascending
+	// chain estimates how many of all build rows hash like an average one. It is only set if the join has a rangeJoin.
+	chain float64
 }
 
 type operandEntry struct {
@@ -61,7 +63,7 @@ var errOperandFails = errors.New("executor: an operand of IN cannot be evaluated
 func newNullAwareIndex(j *hashJoin) *nullAwareIndex {
 	d, build := j.desc, j.build
 	if j.cond == nil || len(j.cond.fromIn) == 0 || j.nullAware || !j.env.Expr.Enabled(optimization.NullAwareIndex) ||
-		!build.hasLongLists(expr.Threshold(j.env.Expr, rangeJoinCandidatesMin, 2)) || build.shortcut != nil ||
+		!build.hasLongLists(expr.Threshold(j.env.Expr, rangeJoinCandidatesMin, 2)) ||
 		slices.ContainsFunc(slices.Concat(d.OtherConditions, d.OtherEqConditionsFromIn), expr.IsVolatile) {
 		return nil
 	}
@@ -163,7 +165,23 @@ func (x *nullAwareIndex) fill(ctx context.Context, t *operandTable, first int, n
 			t.entries, *head = append(t.entries, operandEntry{hash, *head}), at
 		}
 	}
+	if build.shortcut != nil && first == 0 {
+		t.measureChains(len(build.order))
+	}
 	return nil
+}
+
+// measureChains sets chain for a build side of all rows.
+func (t *operandTable) measureChains(all int) {
+	var squares float64
+	for _, at := range t.heads {
+		n := 0.0
+		for ; at != noEntry; at = t.entries[at].next {
+			n++
+		}
+		squares += n * (n - 1)
+	}
+	t.chain = squares * float64(all) / float64(len(t.entries)) / float64(len(t.entries))
 }
 
 // buildRows returns some build rows, with only the columns that the conditions read.
@@ -178,8 +196,8 @@ func (x *nullAwareIndex) buildRows(rows []int32) Batch {
 	return b
 }
 
-// probe joins the current probe batch, and leaves no candidates for the join to walk. It leaves all of them if x is nil or an
-// operand fails to evaluate.
+// probe joins the rows of the current probe batch, and leaves them no candidates for the join to walk. It skips those with shorter
+// ranges, and all of them if x is nil or an operand fails to evaluate.
 func (x *nullAwareIndex) probe(ctx context.Context) error {
 	if x == nil || x.failed || !x.eval(probeOperand, x.join.probe.batch) {
 		return nil
@@ -204,28 +222,39 @@ func (x *nullAwareIndex) probe(ctx context.Context) error {
 			return err
 		}
 	}
-	side.at = len(side.groups)
 	return nil
 }
 
-// probeAlike joins the probe rows whose operands nulls are NULL.
+// probeAlike joins the probe rows whose operands nulls are NULL, unless their ranges are shorter.
 func (x *nullAwareIndex) probeAlike(ctx context.Context, rows []int32, nulls operandSet) error {
-	if t := x.tables[nulls]; t != nil {
-		return x.search(ctx, t, rows)
-	}
-	held, all := x.account.held, len(x.join.build.order)
-	t := x.newTable()
-	for first := 0; first < all; first += cap(t.entries) {
-		if err := x.fill(ctx, t, first, nulls); err != nil {
-			return err
-		}
-		if err := x.search(ctx, t, rows); err != nil {
-			return err
-		}
-	}
-	if x.account.held-held == int64(all)*operandRowBytes {
-		x.tables[nulls] = t
+	ranges := x.join.probe.rangeLength(rows, x.join.build)
+	if ranges <= float64(expr.Threshold(x.join.env.Expr, rangeJoinCandidatesMin, 2)) {
 		return nil
+	}
+	held, all, t := x.account.held, len(x.join.build.order), x.tables[nulls]
+	if t == nil {
+		t = x.newTable()
+		if err := x.fill(ctx, t, 0, nulls); err != nil {
+			return err
+		}
+		if x.account.held-held == int64(all)*operandRowBytes {
+			x.tables[nulls], held = t, x.account.held
+		}
+	}
+	if t.chain >= ranges {
+		return x.account.set(held)
+	}
+	err := x.search(ctx, t, rows)
+	for first := cap(t.entries); first < all && err == nil; first += cap(t.entries) {
+		if err = x.fill(ctx, t, first, nulls); err == nil {
+			err = x.search(ctx, t, rows)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	for _, i := range rows {
+		x.join.probe.groups[i] = groupRefused
 	}
 	return x.account.set(held)
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/scree-db/scree/codec/column"
 )
 
 var nullAwareJoinTypes = []tipb.JoinType{tipb.JoinType_TypeAntiSemiJoin, tipb.JoinType_TypeLeftOuterSemiJoin}
@@ -63,6 +65,34 @@ func TestNullAwareIndexBoundsCandidates(t *testing.T) {
 				require.NoError(t, j.Close())
 				require.Less(t, j.probed, 10*rows, "%d values, %s, build side %d", values, tp, build)
 			}
+		}
+	}
+}
+
+// With a range condition too, each row has few candidates if either the range or the equality is selective.
+func TestNullAwareIndexYieldsToShorterRanges(t *testing.T) {
+	const rows = 5000
+	for _, c := range []struct{ values, width int }{{rows, rows}, {1, 40}} {
+		for build := range int64(2) {
+			fields := types(bigint, bigint)
+			side := func(shift int) Operator {
+				return NewValues(fields, batchesOf(500, fields, rows, func(i int, out []*column.Builder) {
+					out[0].AppendInt64(int64(i))
+					out[1].AppendInt64(int64((i + shift) % c.values))
+				})...)
+			}
+			d := joinOf(tipb.JoinType_TypeAntiLeftOuterSemiJoin, nil, nil).Join
+			d.InnerIdx, d.OtherEqConditionsFromIn = build, exprs(call(tipb.ScalarFuncSig_EQInt, col(1, bigint), col(3, bigint)))
+			end := call(tipb.ScalarFuncSig_PlusInt, col(2-2*int(build), bigint), intConst(int64(c.width)))
+			d.OtherConditions = exprs(call(tipb.ScalarFuncSig_GTInt, col(2*int(build), bigint), col(2-2*int(build), bigint)),
+				call(tipb.ScalarFuncSig_LTInt, col(2*int(build), bigint), end))
+			j, err := newHashJoin(d, []Operator{side(0), side(7)}, testEnv())
+			for err == nil {
+				_, err = j.Next(t.Context())
+			}
+			require.ErrorIs(t, err, io.EOF)
+			require.NoError(t, j.Close())
+			require.Less(t, j.probed, 50*rows, "%+v, build side %d", c, build)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -256,6 +257,18 @@ func (p *probeSide) candidates(i int, build *buildSide) []int32 {
 		return nil
 	}
 	return list
+}
+
+// rangeLength returns the mean number of candidates that the rangeJoin finds for some selected rows, or infinity if there is none.
+func (p *probeSide) rangeLength(rows []int32, build *buildSide) float64 {
+	if p.short == nil {
+		return math.Inf(1)
+	}
+	n := 0
+	for _, i := range rows {
+		n += len(p.short.candidates(&build.joinTable, p.groups[i], p.batch.Row(int(i))))
+	}
+	return float64(n) / float64(len(rows))
 }
 
 // startRest begins the walk after a sample, and reports whether there is one.
