@@ -124,13 +124,18 @@ func newHashJoin(d *tipb.Join, inputs []Operator, env *Env) (*hashJoin, error) {
 	return j, j.reset(env)
 }
 
-// over returns a join like j of other inputs, which have a part of the rows of its sides.
-func (j *hashJoin) over(build, probe Operator, env *Env) (*hashJoin, error) {
-	inputs := []Operator{probe, build}
+// over returns a join like j of other inputs, which have a part of the rows of its sides. If reversed, it builds its table from
+// probe.
+func (j *hashJoin) over(build, probe Operator, reversed bool, env *Env) (*hashJoin, error) {
+	d, inputs := j.desc, []Operator{probe, build}
 	if j.buildLeft {
 		slices.Reverse(inputs)
 	}
-	part, err := newHashJoin(j.desc, inputs, env)
+	if reversed {
+		d = new(*d)
+		d.InnerIdx = 1 - min(d.InnerIdx, 1)
+	}
+	part, err := newHashJoin(d, inputs, env)
 	if err == nil {
 		part.output.need, part.build.elsewhere = j.output.need, j.build.elsewhere
 	}

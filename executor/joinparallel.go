@@ -51,7 +51,7 @@ func (j *hashJoin) probeInParallel(ctx context.Context, m *Morsels) error {
 func (j *hashJoin) newMember(ctx context.Context, env *Env, in Operator, last bool) (*hashJoin, error) {
 	shared := &Broadcast{fields: j.build.in.Fields()}
 	shared.table.Store(&j.build.joinTable)
-	w, err := j.over(shared.Source(), in, env)
+	w, err := j.over(shared.Source(), in, false, env)
 	if err != nil {
 		return nil, err
 	}

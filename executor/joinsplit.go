@@ -17,6 +17,9 @@ import (
 // their keys; then each pair of files is joined by a join of its own, whose build side may be split further by other bits
 // of the hash. All that a row can match is in its pair; so the parts' results together are the result. What a null-aware
 // join wants to know of the whole build side, whether it has rows and NULLs, is told to each part.
+//
+// No hash divides the rows of one key. So a pair whose build side is too large builds from its probe side if that is smaller (role
+// reversal).
 type joinSplit struct {
 	join  *hashJoin
 	depth int
@@ -175,9 +178,14 @@ func (s *joinSplit) pairsAtOnce() int {
 	}
 	largest := int64(1)
 	for _, run := range s.sides[sideBuild][s.next:] {
-		largest = max(largest, run.RawBytes()+run.Rows()*int64(tableRowBytes+8*len(s.join.build.in.Fields())))
+		largest = max(largest, joinTableBytes(run, s.join.build.in))
 	}
 	return int(min(s.join.env.Memory.Share(2*spillAbove, math.MaxInt64)/largest, int64(fanOut-s.next)))
+}
+
+// joinTableBytes estimates the memory of a table of some rows of side.
+func joinTableBytes(run *spill.Run, side Operator) int64 {
+	return run.RawBytes() + run.Rows()*int64(tableRowBytes+8*len(side.Fields()))
 }
 
 // morsels hands over the remaining pairs. A pair that does not fit after all is split again by its worker.
@@ -220,7 +228,9 @@ func (s *joinSplit) open(pair int, env *Env) (*pairJoin, error) {
 	if err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
-	part, err := s.join.over(b, p, env)
+	size := joinTableBytes(build, b)
+	reversed := !s.join.nullAware && size > env.Memory.Share(spillAbove, math.MaxInt64) && joinTableBytes(probe, p) < size/2
+	part, err := s.join.over(b, p, reversed, env)
 	if err != nil {
 		return nil, errors.Join(err, b.Close(), p.Close())
 	}

@@ -322,6 +322,27 @@ func TestJoinSpills(t *testing.T) {
 	})
 }
 
+// A key whose rows exceed the memory joins if the other side has few rows with it.
+func TestJoinSpillsSkewedBuildSide(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		seed, root := rapid.Uint64().Draw(t, "seed"), drawJoin(t)
+		root.Join.IsNullAwareSemiJoin = nil
+		hot := randomTable(seed, 3, 1_000)
+		sides := [][]Batch{slices.Concat(randomTable(seed+1, 500, 1_000), hot), randomTable(seed+2, 500, 1_000)}
+		for range 10 {
+			sides[1] = append(sides[1], Batch{Cols: gatherAll(nil, hot[0].Cols, make([]int32, 300)), Rows: 300})
+		}
+		if root.Join.InnerIdx == 0 {
+			slices.Reverse(sides)
+		}
+		want, err := rowsUnder(t, testEnv(), root, sides...)
+		require.NoError(t, err)
+		got, err := rowsUnder(t, spilling(&spill.MemFS{}, 130_000), root, sides...)
+		require.NoError(t, err)
+		require.Equal(t, sortedText(want, false), sortedText(got, false))
+	})
+}
+
 func TestJoinFullDisk(t *testing.T) {
 	j := &tipb.Join{Children: []*tipb.Executor{leaf(0), leaf(1)}, InnerIdx: 1, LeftJoinKeys: exprs(col(0, bigint)),
 		RightJoinKeys: exprs(col(0, bigint))}
