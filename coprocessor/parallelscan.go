@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
@@ -85,9 +86,20 @@ func (s *columnScan) handOver(ctx context.Context) error {
 func (s *columnScan) morsels(blocks []piece) *executor.Morsels {
 	scans := make([]*blockScan, s.run.env.Parallel.Width())
 	var morsels [][]piece
+	var sizes []int64
+	decoded := int64(0) // of the last block
+	for _, c := range s.cols {
+		if c != nil {
+			decoded += column.SizeOf(c)
+		}
+	}
 	for len(blocks) > 0 {
 		n := min(expr.Threshold(s.x, morselBlocks, 1), max(len(blocks)/(2*len(scans)), 1))
-		morsels, blocks = append(morsels, blocks[:n]), blocks[n:]
+		size := decoded
+		for _, p := range blocks[:n] {
+			size = max(size, p.block.Size())
+		}
+		morsels, sizes, blocks = append(morsels, blocks[:n]), append(sizes, size), blocks[n:]
 	}
 	open := func(w *executor.Worker, i int) (executor.Operator, error) {
 		if scans[w.Number] == nil {
@@ -97,7 +109,7 @@ func (s *columnScan) morsels(blocks []piece) *executor.Morsels {
 		scans[w.Number].blocks = morsels[i]
 		return scans[w.Number], nil
 	}
-	return executor.ScanMorsels(s.fields, s.run.slot, len(morsels), open, func() {
+	return executor.ScanMorsels(s.fields, s.run.slot, sizes, open, func() {
 		for _, scan := range scans {
 			if scan != nil {
 				s.counts.add(scan.counts)

@@ -36,7 +36,7 @@ func (s *morselSource) Next(context.Context) (Batch, error) {
 	}
 	batches := s.batches
 	s.batches = nil
-	return Batch{}, ScanMorsels(s.fields, nil, len(batches), func(w *Worker, i int) (Operator, error) {
+	return Batch{}, ScanMorsels(s.fields, nil, make([]int64, len(batches)), func(w *Worker, i int) (Operator, error) {
 		w.Env.Progress = s
 		return keyScan{NewValues(s.fields, batches[i])}, nil
 	}, nil)

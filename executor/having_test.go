@@ -82,7 +82,8 @@ func TestHavingPushdownKeepsQualifyingGroups(t *testing.T) {
 func TestHavingPushdownDoesNotEvaluateIncompleteGroups(t *testing.T) {
 	fields, keys := types(bigint), []int64{1, 2, 2, 3, 3, 3, 4, 4}
 	in := batchesOf(column.BatchSize, fields, len(keys), func(i int, out []*column.Builder) { out[0].AppendInt64(keys[i]) })
-	overflows := call(tipb.ScalarFuncSig_MinusInt, intConst(math.MinInt64), call(tipb.ScalarFuncSig_EQInt, col(0, bigint), intConst(1)))
+	isOne := call(tipb.ScalarFuncSig_EQInt, col(0, bigint), intConst(1))
+	overflows := call(tipb.ScalarFuncSig_MinusInt, intConst(math.MinInt64), isOne)
 	root := &tipb.Executor{Tp: tipb.ExecType_TypeSelection}
 	shifted := call(tipb.ScalarFuncSig_PlusInt, overflows, col(0, bigint))
 	root.Selection = OfWholeGroups(exprs(call(tipb.ScalarFuncSig_GEInt, shifted, intConst(math.MinInt64+3))))

@@ -72,12 +72,20 @@ func numberedMorsels(fields []*tipb.FieldType, n int, open func(w *Worker, numbe
 	return &Morsels{fields: fields, at: func(number int) (morsel, bool) { return m, number < n }}
 }
 
-// ScanMorsels returns a pipeline of n Scans for the request that has the slot. It calls ended once no worker runs.
+// ScanMorsels returns a pipeline of Scans for the request that has the slot. Each has the estimated size of its largest batch in
+// batchBytes. It calls ended once no worker runs.
 func ScanMorsels(
-	fields []*tipb.FieldType, slot *scheduler.Slot, n int, open func(*Worker, int) (Operator, error), ended func(),
+	fields []*tipb.FieldType, slot *scheduler.Slot, batchBytes []int64, open func(*Worker, int) (Operator, error), ended func(),
 ) *Morsels {
-	m := numberedMorsels(fields, n, open)
-	m.scans, m.slot, m.ended = true, slot, ended
+	m := numberedMorsels(fields, len(batchBytes), open)
+	numbered := m.at
+	m.scans, m.slot, m.ended, m.at = true, slot, ended, func(number int) (morsel, bool) {
+		next, ok := numbered(number)
+		if ok {
+			next.bytes = max(batchCopies*batchBytes[number]-workerBytes, 0)
+		}
+		return next, ok
+	}
 	return m
 }
 

@@ -123,3 +123,23 @@ func TestHavingInWorkersKeepsQualifyingGroups(t *testing.T) {
 		}
 	}
 }
+
+// Scans of wide rows begin only as many morsels as half of the memory has room for, and so have no more workers.
+func TestWideScansHaveFewMorselsInProgress(t *testing.T) {
+	const limit, batchBytes = 1 << 30, 18 << 20
+	const fitting = limit / 2 / (batchCopies*batchBytes - workerBytes)
+	for size, want := range map[int64]int{1 << 20: 64 * morselsPerWorker, batchBytes: fitting + 1} {
+		env := testEnv()
+		env.Memory, env.Parallel = NewMemory(limit), testWorkers(64)
+		m := ScanMorsels(types(bigint), nil, slices.Repeat([]int64{size}, 500), nil, nil)
+		team := newWorkerTeam(t.Context(), m, env)
+		team.mu.Lock()
+		for team.wantsMorsel() {
+			team.add(m.at(team.claimed))
+		}
+		team.mu.Unlock()
+		require.Equal(t, want, team.claimed)
+		require.NoError(t, team.close())
+		require.Zero(t, env.Memory.Used())
+	}
+}

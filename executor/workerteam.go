@@ -84,6 +84,8 @@ const (
 	stepBatches = 4
 	// workerBytes is the part of a query's memory that allows another worker. It covers buffers that are not charged.
 	workerBytes = 8 << 20
+	// batchCopies is the size of a worker's buffers as a multiple of a batch that it scans. What exceeds workerBytes is charged.
+	batchCopies = 4
 )
 
 var (

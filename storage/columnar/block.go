@@ -43,6 +43,19 @@ func (b *Block) Rows() int { return int(b.patch.rows) }
 // DeltaRows returns how many of the rows come from the delta.
 func (b *Block) DeltaRows() int { return len(b.patch.added) }
 
+// Size returns the bytes of the base block's columns when they are decompressed. Decoding can make them larger.
+func (b *Block) Size() (n int64) {
+	if len(b.patch.copies) == 0 {
+		return 0
+	}
+	for _, c := range b.v.columns {
+		if c != nil { // NoColumn
+			n += int64(c.blocks[b.patch.block].size)
+		}
+	}
+	return n
+}
+
 // Bounds returns the keys between which the block has all rows. They must not be modified.
 func (b *Block) Bounds() (start, end []byte) { return b.patch.start, b.patch.end }
 
