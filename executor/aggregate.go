@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
@@ -36,6 +37,8 @@ type aggregation struct {
 	inRuns bool
 	ready  bool
 	having *havingFilter // may be nil
+	// dropped counts the groups that have failed having, until the statistics add them to the rows of the aggregation.
+	dropped atomic.Uint64
 
 	// desc is nil for an aggregation whose rows are pushed into it. mayBeParallel holds until it is decided that parallel stays nil.
 	desc                          *tipb.Aggregation

@@ -1,6 +1,8 @@
 package executor
 
 import (
+	"sync/atomic"
+
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
@@ -33,6 +35,7 @@ type havingFilter struct {
 	unknown    bool   // any group may be incomplete, for example after a spill
 	// flushSplits says that the rows of a key range come in several batches, between which an early flush would split its groups.
 	flushSplits bool
+	dropped     *atomic.Uint64 // see aggregation.dropped
 }
 
 // pushHaving has the aggregation in evaluate an OfWholeGroups selection. It fails unless that has a GROUP BY.
@@ -41,7 +44,7 @@ func pushHaving(d *tipb.Selection, in Operator, env *Env) (err error) {
 	if !ok || a.plan.groupBy == 0 || a.having != nil {
 		return &UnsupportedError{What: "selection of groups without an aggregation"}
 	}
-	a.having = &havingFilter{conds: d.RpnConditions[0].Exprs, flushSplits: returnsUnmatchedLater(a.in),
+	a.having = &havingFilter{conds: d.RpnConditions[0].Exprs, flushSplits: returnsUnmatchedLater(a.in), dropped: &a.dropped,
 		unknown: env.runsPipelines(optimization.ParallelAggregation) || !coversKeyRanges(a.in)}
 	a.having.filter, err = expr.NewFilter(a.having.conds, in.Fields(), env.Expr)
 	return err
@@ -50,7 +53,7 @@ func pushHaving(d *tipb.Selection, in Operator, env *Env) (err error) {
 // forWorker returns the filter for a worker's copy of the plan.
 func (h *havingFilter) forWorker(p *groupPlan) (*havingFilter, error) {
 	filter, err := expr.NewFilter(h.conds, p.fields, p.env.Expr)
-	return &havingFilter{conds: h.conds, filter: filter, unknown: h.unknown, flushSplits: h.flushSplits}, err
+	return &havingFilter{conds: h.conds, filter: filter, unknown: h.unknown, flushSplits: h.flushSplits, dropped: h.dropped}, err
 }
 
 // output returns the results of the groups [from, to) of t that pass.
@@ -89,6 +92,7 @@ func (h *havingFilter) apply(b Batch, from int) (Batch, error) {
 			b.Sel = append(b.Sel, int32(i))
 		}
 	}
+	h.dropped.Add(uint64(b.Rows - len(b.Sel)))
 	return column.Compact(b), nil
 }
 

@@ -154,6 +154,9 @@ func (o *observed) measure(f func()) { o.meter.measure(o.sum, f) }
 func (o *observed) count(b Batch) {
 	o.sum.Batches++
 	o.sum.Rows += uint64(b.Len())
+	if a, ok := o.Operator.(*aggregation); ok {
+		o.sum.Rows += a.dropped.Swap(0)
+	}
 	if m, ok := o.Operator.(interface{ memoryMax() int64 }); ok {
 		o.sum.MemoryMax = max(o.sum.MemoryMax, m.memoryMax())
 	}
