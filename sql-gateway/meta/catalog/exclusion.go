@@ -54,8 +54,8 @@ func (lm *leaseManager) exclude(ctx context.Context, ids ...int64) (*exclusive, 
 		ctx, cancel = context.WithTimeout(ctx, wait.max)
 		defer cancel()
 	}
-	x := &exclusive{leases: lm, request: lm.locks.request(wait.conn, ids...), generation: generation(lm.schemas.Current().Version)}
-	x.urgent = locksOnlyForWriting(ctx)
+	x := &exclusive{leases: lm, generation: generation(lm.schemas.Current().Version), urgent: locksOnlyForWriting(ctx)}
+	x.request = lm.locks.enqueue(wait.conn, x.urgent, ids)
 	if err := x.acquire(ctx); err != nil {
 		if ctx.Err() != nil {
 			err = waitError(ctx) // whatever was under way
@@ -84,7 +84,7 @@ var errStillUsed = errors.New("table is still in use by open transactions")
 // acquire waits in rounds. Each begins with a wait for the transactions that have the tables, during which others may use them, too.
 // Then the tables are closed to newcomers, so that the rest of the transactions comes to an end, for a time that is bounded: a
 // transaction may have been left open since, or one waits for another change in another gateway, which no gateway can see.
-// An urgent request closes the tables at once in its first round.
+// An urgent request has closed the tables since it was made, except while another gateway changes one of them.
 func (x *exclusive) acquire(ctx context.Context) error {
 	closed := closedMin
 	if x.urgent {
@@ -251,6 +251,9 @@ func (x *exclusive) announce(ctx context.Context, waiting bool) error {
 		x.withdraw(ctx) // where it is not known whether they were written
 		if !errors.Is(err, errBusy) && !kvutil.IsRace(err) {
 			return err
+		}
+		if x.urgent && errors.Is(err, errBusy) {
+			x.request.open() // the other change may wait for a transaction that needs these tables
 		}
 		if err := pause(ctx, membersPoll); err != nil {
 			return err

@@ -222,8 +222,11 @@ func (r *lockRequest) waitsFor(h *LockHolder) bool {
 }
 
 // request begins the first phase of a request for tables. The caller must release it.
-func (l *Locks) request(conn uint64, ids ...int64) *lockRequest {
-	r := &lockRequest{locks: l, conn: conn, ids: slices.Compact(slices.Sorted(slices.Values(ids)))}
+func (l *Locks) request(conn uint64, ids ...int64) *lockRequest { return l.enqueue(conn, false, ids) }
+
+// enqueue is request, which begins with the second phase if closing is set.
+func (l *Locks) enqueue(conn uint64, closing bool, ids []int64) *lockRequest {
+	r := &lockRequest{locks: l, conn: conn, closing: closing, ids: slices.Compact(slices.Sorted(slices.Values(ids)))}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r.old = l.nextGeneration()

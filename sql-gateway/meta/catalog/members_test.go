@@ -499,6 +499,36 @@ func TestWaitForBusyTableSendsNoNotices(t *testing.T) {
 	})
 }
 
+// LOCK TABLES ... WRITE blocks new transactions as soon as it is listed, unless it waits for another gateway's change.
+func TestUrgentRequestIsNotOvertaken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		gateways := newGateways(t, 2)
+		f, other := gateways[0], gateways[1]
+		id := f.table(t).ID
+		held := &exclusive{leases: other.leaseManager, request: other.Locks().request(0, id)}
+		require.NoError(t, held.announce(t.Context(), false))
+		stalled := stalledStore{f.store, make(chan struct{})}
+		f.leaseManager.store = stalled
+		ctx, cancel := context.WithCancel(withTableLocks(t.Context(), map[int64]bool{id: true}))
+		locked, shared := make(chan error, 1), make(chan error, 1)
+		go func() {
+			_, err := f.exclude(ctx, id)
+			locked <- err
+		}()
+		synctest.Wait()
+		require.Equal(t, []MetadataLock{{TableID: id, Exclusive: true}}, f.Locks().List())
+		go func() { shared <- f.Locks().Share(ctx, f.Locks().NewHolder(1), id) }()
+		synctest.Wait()
+		assert.Empty(t, shared)
+		close(stalled.resume)
+		synctest.Wait()
+		assert.Len(t, shared, 1)
+		cancel()
+		require.NoError(t, <-shared)
+		require.ErrorIs(t, <-locked, context.Canceled)
+	})
+}
+
 // Creating and dropping a table takes few requests on both gateways together.
 func TestRequestsOfSchemaChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
