@@ -20,13 +20,15 @@ import (
 // argument does not count. The separator is the last of the function's children, a constant. With ORDER BY the values of
 // its expressions follow as further arguments; without, rows come in the order of arrival.
 type concat struct {
-	in     []*tipb.FieldType // without the separator
-	order  []sortItem
-	from   int // the first argument of the order
-	out    *tipb.FieldType
-	sep    []byte
-	ctx    *expr.Context // nil: there is none
-	limit  uint64
+	in    []*tipb.FieldType // without the separator
+	order []sortItem
+	from  int // the first argument of the order
+	out   *tipb.FieldType
+	sep   []byte
+	ctx   *expr.Context // nil: there is none
+	limit uint64
+	// cutAt is the length beyond which Final cuts a text, or 0. A group keeps only the rows that reach beyond it.
+	cutAt  uint64
 	groups []concatGroup
 	size   int64
 	// identifies is set for DISTINCT with ORDER BY. Each row then begins with its identity: the keys of its arguments, by which
@@ -39,6 +41,7 @@ type concatGroup struct {
 	text []byte // nil: no rows yet
 	data []byte // of the rows
 	rows []concatRow
+	kept int // the first rows, in their order, are known to fill the result; 0 until prune has found that
 }
 
 // concatRow is where a row has a key whose byte order is the ORDER BY's, and behind it its text. It has no pointers, as there may be millions.
@@ -64,7 +67,9 @@ func newConcat(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (*concat
 	}
 	c := &concat{in: args[:n], from: n, out: f.FieldType, ctx: ctx, sep: []byte{','}}
 	if ctx != nil {
-		c.limit = ctx.MaxAllowedPacket
+		if c.limit = ctx.MaxAllowedPacket; !ctx.RejectsLongConcat() {
+			c.cutAt = ctx.GroupConcatMaxLen
+		}
 	}
 	if n > 1 {
 		last := f.Children[n-1]
@@ -84,12 +89,12 @@ func newConcat(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (*concat
 }
 
 func (c *concat) Resize(groups int) { c.groups = grow(c.groups, groups) }
-func (c *concat) Bytes() int64      { return c.size + int64(72*cap(c.groups)) }
+func (c *concat) Bytes() int64      { return c.size + int64(80*cap(c.groups)) }
 
 func (c *concat) Update(groups []uint32, args []arrow.Array) error {
 	in := args[:len(c.in)]
 	for i, g := range groups {
-		if anyNull(in, i) {
+		if anyNull(in, i) || c.isCut(len(c.groups[g].text)) && len(c.order) == 0 {
 			continue
 		}
 		if err := c.addRow(&c.groups[g], args, i); err != nil {
@@ -98,6 +103,9 @@ func (c *concat) Update(groups []uint32, args []arrow.Array) error {
 	}
 	return nil
 }
+
+// isCut reports whether Final cuts a text of n bytes.
+func (c *concat) isCut(n int) bool { return c.cutAt > 0 && uint64(n) > c.cutAt }
 
 func (c *concat) addRow(g *concatGroup, args []arrow.Array, row int) error {
 	if len(c.order) == 0 {
@@ -152,8 +160,38 @@ func (c *concat) endRow(g *concatGroup, key, text, before int) error {
 	if n := len(g.rows); n > 0 {
 		r.identity = g.rows[n-1].end
 	}
-	g.rows = append(column.Grow(g.rows, 1), r)
+	var err error
+	if g.kept > 0 && compareRows(g.data, r, g.rows[g.kept-1]) > 0 {
+		g.data = g.data[:r.identity]
+	} else if g.rows = append(column.Grow(g.rows, 1), r); c.shouldPrune(g) {
+		err = c.prune(g)
+	}
 	c.size += int64(g.bytes() - before)
+	return err
+}
+
+// shouldPrune holds each time that the rows have doubled, if they may be far more than the result. With DISTINCT, the merge of
+// spilled states could drop the rows that remain.
+func (c *concat) shouldPrune(g *concatGroup) bool {
+	n := len(g.rows)
+	return n&(n-1) == 0 && n > 2*g.kept && !c.identifies && c.isCut(len(g.data)/4)
+}
+
+// prune sorts the rows of a group, and drops those that cannot be in its result.
+func (c *concat) prune(g *concatGroup) error {
+	if err := c.sort(g.rows, g.data); err != nil {
+		return err
+	}
+	data, length := make([]byte, 0, len(g.data)), -len(c.sep)
+	for i, r := range g.rows {
+		at := uint32(len(data))
+		data, g.rows[i] = append(data, g.data[r.key:r.end]...), concatRow{r.head, at, at, at + r.text - r.key, at + r.end - r.key}
+		if length += len(c.sep) + int(r.end-r.text); c.isCut(length) {
+			g.rows, g.kept = g.rows[:i+1], i+1
+			break
+		}
+	}
+	g.data = data
 	return nil
 }
 
@@ -189,12 +227,10 @@ func (c *concat) Final(from, to int) (arrow.Array, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.ctx != nil && c.ctx.GroupConcatMaxLen > 0 && !c.ctx.RejectsLongConcat() {
-		for i, text := range texts {
-			if uint64(len(text)) > c.ctx.GroupConcatMaxLen {
-				texts[i] = c.cut(text, int(c.ctx.GroupConcatMaxLen))
-				c.ctx.Warnings.Add(value.Errorf(codeCutValue, "Row %d was cut by GROUP_CONCAT()", from+i+1))
-			}
+	for i, text := range texts {
+		if c.isCut(len(text)) {
+			texts[i] = c.cut(text, int(c.cutAt))
+			c.ctx.Warnings.Add(value.Errorf(codeCutValue, "Row %d was cut by GROUP_CONCAT()", from+i+1))
 		}
 	}
 	return stringColumn(c.out, texts), nil
@@ -239,7 +275,7 @@ func (c *concat) join(g *concatGroup) error {
 			g.text = append(g.text, c.sep...)
 		}
 		g.text = append(g.text, g.data[r.text:r.end]...)
-		if err := c.checkLen(len(g.text)); err != nil {
+		if err := c.checkLen(len(g.text)); err != nil || c.isCut(len(g.text)) {
 			return err
 		}
 	}
@@ -259,10 +295,15 @@ func (c *concat) sort(rows []concatRow, data []byte) (err error) {
 		if err != nil {
 			return 0
 		}
-		if a.head != b.head {
-			return cmp.Compare(a.head, b.head)
-		}
-		return cmp.Or(bytes.Compare(data[a.key:a.text], data[b.key:b.text]), cmp.Compare(a.key, b.key))
+		return compareRows(data, a, b)
 	})
 	return err
+}
+
+// compareRows orders rows by their keys, and then by their arrival.
+func compareRows(data []byte, a, b concatRow) int {
+	if a.head != b.head {
+		return cmp.Compare(a.head, b.head)
+	}
+	return cmp.Or(bytes.Compare(data[a.key:a.text], data[b.key:b.text]), cmp.Compare(a.key, b.key))
 }
