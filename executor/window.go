@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -40,6 +41,7 @@ type window struct {
 	states int64   // the memory that the functions have charged
 	// prepaid is the memory that the window's morsel has charged for it.
 	prepaid int64
+	frames  parallelFrames
 	account
 }
 
@@ -107,26 +109,45 @@ func newSortedWindow(d *tipb.Window, in Operator, env *Env) (*window, error) {
 	}
 	w.log.types, w.log.dir = w.eval.types(), w.dir
 	w.spans = w.log.newCursor()
+	w.frames.init(w, d, env)
 	return w, nil
 }
 
 func (w *window) Fields() []*tipb.FieldType { return w.fields }
+func (w *window) AcceptMorsels()            { w.frames.out.accepted = true }
+func (w *window) Lasting() bool             { return w.frames.out.team != nil }
 
 func (w *window) Close() error {
+	err := w.frames.out.close()
 	w.account.close()
-	return errors.Join(w.in.Close(), w.log.close())
+	return errors.Join(err, w.in.Close(), w.log.close())
 }
 
 func (w *window) Next(ctx context.Context) (Batch, error) {
+	if b, err := w.frames.next(ctx); !errors.Is(err, io.EOF) {
+		return b, err
+	}
+	if err := w.fill(ctx); err != nil {
+		return Batch{}, err
+	}
+	b, _, err := w.output(ctx, false)
+	if err == nil {
+		err = w.forget(math.MaxInt64)
+	}
+	return b, err
+}
+
+// fill reads until the next span can be put out. It returns io.EOF if there is none.
+func (w *window) fill(ctx context.Context) error {
 	for !w.ready() {
 		if w.ended {
-			return Batch{}, io.EOF
+			return io.EOF
 		}
 		if err := w.read(ctx); err != nil {
-			return Batch{}, err
+			return err
 		}
 	}
-	return w.output(ctx)
+	return nil
 }
 
 // ready reports whether the next span can be put out.
@@ -184,40 +205,42 @@ func (w *window) chargeState(delta int64) error {
 	return w.set(w.bytes())
 }
 
-// output evaluates the functions on the next span.
-func (w *window) output(ctx context.Context) (Batch, error) {
+// output evaluates the functions on the next span. If deferring, it leaves the columns of frame aggregates nil, and copies the others.
+func (w *window) output(ctx context.Context, deferring bool) (Batch, *span, error) {
 	b, at, err := w.spans.at(w.next)
 	if err != nil {
-		return Batch{}, err
+		return Batch{}, nil, err
 	}
 	s := &span{base: w.next - int64(at), batch: b}
-	w.edges.place(s, w.log.end)
-	if w.frame != nil {
-		if err := w.frame.place(ctx, s); err != nil {
-			return Batch{}, err
-		}
+	if w.edges.place(s, w.log.end); w.frame != nil {
+		err = w.frame.place(ctx, s)
 	}
-	out := Batch{Cols: make([]arrow.Array, 0, len(w.fields)), Rows: b.Rows}
-	out.Cols = append(out.Cols, b.Cols[:w.eval.inputs]...)
+	b.Cols = append(make([]arrow.Array, 0, len(w.fields)), b.Cols[:w.eval.inputs]...)
 	for _, f := range w.funcs {
-		col, err := f.eval(ctx, s)
-		if err != nil {
-			return Batch{}, err
+		var col arrow.Array
+		if err == nil && (!deferring || !isFrameAggregate(f)) {
+			if col, err = f.eval(ctx, s); err == nil && deferring {
+				col = column.Compact(Batch{Cols: []arrow.Array{col}, Rows: b.Rows}).Cols[0]
+			}
 		}
-		out.Cols = append(out.Cols, col)
+		b.Cols = append(b.Cols, col)
 	}
-	w.next = s.base + int64(b.Rows)
-	return out, w.forget()
+	if w.next = s.base + int64(b.Rows); err != nil {
+		return Batch{}, nil, err
+	}
+	return b, s, nil
 }
 
-// forget drops the rows that nobody asks for any more.
-func (w *window) forget() error {
-	keep := w.next
+// forget drops the rows that nobody asks for any more. If workers evaluate the frame aggregates, they need those from deferred on.
+func (w *window) forget(deferred int64) error {
+	keep := min(w.next, deferred)
 	if w.frame != nil {
 		keep = w.frame.keepFrom(keep)
 	}
 	for _, f := range w.funcs {
-		keep = min(keep, f.keepFrom(w.next))
+		if deferred == math.MaxInt64 || !isFrameAggregate(f) {
+			keep = min(keep, f.keepFrom(w.next))
+		}
 	}
 	w.spans.forget(w.next)
 	if err := w.log.forget(keep); err != nil {

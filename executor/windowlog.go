@@ -49,6 +49,8 @@ func (l *rowLog) spanEnd(row int64) int64 {
 	return l.ends[0]
 }
 
+func (l *rowLog) hasFiles() bool { return len(l.pieces) > 0 && l.pieces[0].run != nil }
+
 // spill moves all that is in memory to one file.
 func (l *rowLog) spill() error {
 	first := sort.Search(len(l.pieces), func(i int) bool { return l.pieces[i].run == nil })

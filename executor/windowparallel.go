@@ -42,6 +42,10 @@ const (
 	windowChunkShare = 32
 )
 
+func windowMorselBytes(env *Env) int64 {
+	return env.Memory.Share(windowChunkShare, expr.Threshold[int64](env.Expr, windowChunkBytes, 4<<10))
+}
+
 // canParallelize reports whether w can run as a parallelWindow. It needs several workers, a PARTITION BY of plain input columns,
 // and no expression that isSerialExpr.
 func (w *window) canParallelize(d *tipb.Window, env *Env) bool {
@@ -59,7 +63,9 @@ func newParallelWindow(w *window, d *tipb.Window, env *Env) *parallelWindow {
 }
 
 func (t *parallelWindow) Fields() []*tipb.FieldType { return t.fields }
-func (t *parallelWindow) Lasting() bool             { return t.out.team != nil }
+func (t *parallelWindow) Lasting() bool {
+	return t.out.team != nil || t.local != nil && t.local.Lasting()
+}
 func (t *parallelWindow) Close() error {
 	return errors.Join(t.out.close(), t.closeLocal(), t.chunk.in.Close())
 }
@@ -102,10 +108,11 @@ func (t *parallelWindow) Next(ctx context.Context) (b Batch, err error) {
 			}
 			t.localRows *= 2
 			t.chunk.minRows = t.localRows
-			if t.local, err = t.newWindow(t.chunk, t.env); err != nil {
+			if t.local, err = newWindowCopy(t.desc, t.chunk, t.env); err != nil {
 				return Batch{}, err
 			}
 		}
+		t.local.frames.out.accepted = t.out.accepted
 		if b, err = t.local.Next(ctx); !errors.Is(err, io.EOF) {
 			return b, err
 		}
@@ -129,12 +136,12 @@ func isRunningWorkers(op Operator) bool {
 	return false
 }
 
-// newWindow returns the operator for a further chunk. The first one has reported the warnings of constants.
-func (t *parallelWindow) newWindow(in Operator, env *Env) (*window, error) {
+// newWindowCopy is newSortedWindow for a further chunk. The first one has reported the warnings of constants.
+func newWindowCopy(d *tipb.Window, in Operator, env *Env) (*window, error) {
 	if warnings := env.Expr.Warnings; warnings != nil {
 		defer func(before expr.Warnings) { *warnings = before }(*warnings)
 	}
-	return newSortedWindow(t.desc, in, env)
+	return newSortedWindow(d, in, env)
 }
 
 // nextMorsel reads the next chunk. If that is too large or the input fails, it ends the pipeline, and leaves the batches in
@@ -142,8 +149,7 @@ func (t *parallelWindow) newWindow(in Operator, env *Env) (*window, error) {
 func (t *parallelWindow) nextMorsel(ctx context.Context) (morsel, error) {
 	var batches []Batch
 	t.chunk.minRows, t.chunk.rows, t.chunk.ended = expr.Threshold(t.env.Expr, windowChunkRows, loweredBatchRows), 0, false
-	most := t.env.Memory.Share(windowChunkShare, expr.Threshold[int64](t.env.Expr, windowChunkBytes, 4<<10))
-	for size := int64(0); size <= most; {
+	for size, most := int64(0), windowMorselBytes(t.env); size <= most; {
 		b, err := t.chunk.Next(ctx)
 		if errors.Is(err, io.EOF) && len(batches) > 0 {
 			return t.morselOf(batches, 2*size), nil // the rest is for edges and computed columns
@@ -162,7 +168,7 @@ func (t *parallelWindow) morselOf(batches []Batch, bytes int64) morsel {
 	t.peak = max(t.peak, bytes)
 	in := &windowChunk{in: NewValues(t.chunk.Fields()), replay: batches, ended: true}
 	return morsel{bytes: bytes, open: func(worker *Worker) (Operator, error) {
-		w, err := t.newWindow(in, worker.Env)
+		w, err := newWindowCopy(t.desc, in, worker.Env)
 		if err != nil {
 			return nil, err
 		}
