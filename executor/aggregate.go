@@ -250,9 +250,7 @@ func (a *aggregation) relieve(ctx context.Context, depth int) error {
 // split moves the table's groups to files.
 func (a *aggregation) split(ctx context.Context, depth int) (err error) {
 	if a.parts == nil {
-		if a.parts, err = newPartitions(&a.account, a.plan.stateTypes, a.plan.keys(), depth); err != nil {
-			return err
-		}
+		a.parts = newPartitions(&a.account, a.plan.stateTypes, a.plan.keys(), depth)
 	}
 	t := a.table
 	for from := 0; from < t.count; from += column.BatchSize {

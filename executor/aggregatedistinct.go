@@ -26,9 +26,7 @@ func (o *overflow) close() error { return errors.Join(o.parts.abort(), removeAll
 // drain moves what the set has into files. Its values have been split depth times before.
 func (o *overflow) drain(ctx context.Context, acc *account, depth int) (err error) {
 	if o.parts == nil {
-		if o.parts, err = newPartitions(acc, o.set.Types(), o.set.Types(), depth); err != nil {
-			return err
-		}
+		o.parts = newPartitions(acc, o.set.Types(), o.set.Types(), depth)
 		o.parts.frame /= o.among
 	}
 	return o.set.Drain(func(pairs []arrow.Array, rows int) error {

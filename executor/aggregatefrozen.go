@@ -45,9 +45,7 @@ func (a *aggregation) freeze(depth int) (err error) {
 			f.hashes[h] = struct{}{}
 		}
 	}
-	if a.parts, err = newPartitions(&a.account, a.plan.types, a.plan.keys(), depth); err != nil {
-		return err
-	}
+	a.parts = newPartitions(&a.account, a.plan.types, a.plan.keys(), depth)
 	a.frozen = f
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -60,9 +61,10 @@ type hashJoin struct {
 	built bool
 	// What is known of the rows that are put out depending on it: of the left ones for the kinds that put out left rows, else of those of
 	// a side that is put out whole.
-	builtState  sharedStates // of the whole build side; nil: it does not matter
-	probedState []rowState   // of the probe side's batch
-	tail        int          // the next build row to look at, once the probe side is done
+	builtState  sharedStates   // of the whole build side; nil: it does not matter
+	probedState []rowState     // of the probe side's batch
+	carried     *carriedStates // of the whole probe side, if the build side is one of several blocks
+	tail        int            // the next build row to look at, once the probe side is done
 	done        bool
 	output      joinOutput
 	account
@@ -124,20 +126,15 @@ func newHashJoin(d *tipb.Join, inputs []Operator, env *Env) (*hashJoin, error) {
 	return j, j.reset(env)
 }
 
-// over returns a join like j of other inputs, which have a part of the rows of its sides. If reversed, it builds its table from
-// probe.
-func (j *hashJoin) over(build, probe Operator, reversed bool, env *Env) (*hashJoin, error) {
-	d, inputs := j.desc, []Operator{probe, build}
+// over returns a join like j of other inputs, which have a part of the rows of its sides.
+func (j *hashJoin) over(build, probe Operator, env *Env) (*hashJoin, error) {
+	inputs := []Operator{probe, build}
 	if j.buildLeft {
 		slices.Reverse(inputs)
 	}
-	if reversed {
-		d = new(*d)
-		d.InnerIdx = 1 - min(d.InnerIdx, 1)
-	}
-	part, err := newHashJoin(d, inputs, env)
+	part, err := newHashJoin(j.desc, inputs, env)
 	if err == nil {
-		part.output.need, part.build.elsewhere = j.output.need, j.build.elsewhere
+		part.output.need, part.build.elsewhere, part.build.operandTables = j.output.need, j.build.elsewhere, j.build.operandTables
 	}
 	return part, err
 }
@@ -153,12 +150,13 @@ func (j *hashJoin) reset(env *Env) error {
 	if err := build.reset(&j.account, env); err != nil {
 		return err
 	}
+	build.operandTables = j.operandTablesMax()
 	build.shortcuts = sync.OnceValue(func() *rangeJoin { return newRangeJoin(j) })
 	if j.build.shared = broadcastOf(j.build.in); j.build.shared != nil && j.build.filter == nil {
 		return nil
 	}
 	j.build.shared = nil
-	if j.dir != nil && j.build.grouper != nil && !(j.nullAware && j.cond != nil) && len(j.left.Fields()) > 0 && len(j.right.Fields()) > 0 {
+	if j.dir != nil && len(j.left.Fields()) > 0 && len(j.right.Fields()) > 0 {
 		j.split = &joinSplit{join: j}
 		j.build.split = j.split
 	}
@@ -269,8 +267,8 @@ func (j *hashJoin) prepare(ctx context.Context) error {
 		j.builtState = newSharedStates(j.build.size)
 	}
 	// Nothing can come of an empty build side where only matches are put out.
-	j.done = len(j.build.order) == 0 && !j.kind.mark && !j.kind.anti && !j.probeKept()
-	j.index = newNullAwareIndex(j)
+	j.done = len(j.build.order) == 0 && !j.kind.mark && !j.kind.anti && !j.probeKept() && j.carried == nil
+	j.startIndex()
 	j.pushRuntimeFilters()
 	if !j.canUseWorkers() {
 		return nil
@@ -321,13 +319,17 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	j.probed += b.Len()
+	if j.probed += b.Len(); j.carried != nil {
+		last := len(b.Cols) - 1
+		b.Cols, j.probe.numbers = b.Cols[:last], b.Cols[last].(*array.Int64).Int64Values()
+	}
 	if err := j.probe.start(b, j.build); err != nil || !j.probe.active {
 		return err
 	}
 	if j.probeNoted() {
 		j.probedState = slices.Grow(j.probedState[:0], b.Rows)[:b.Rows]
 		clear(j.probedState)
+		j.carried.load(j)
 	}
 	if j.probe.walk = walkAll; j.cond != nil && !j.kind.pairs && !j.buildKept() && j.env.Expr.Enabled(optimization.RangeJoin) {
 		j.probe.walk, j.probe.long, j.probe.state = walkSample, false, j.probedState
@@ -355,7 +357,7 @@ func (j *hashJoin) step() (Batch, error) {
 		return Batch{}, nil
 	}
 	j.probe.active = false
-	if !j.probeNoted() {
+	if !j.probeNoted() || j.carried.store(j) {
 		return Batch{}, nil
 	}
 	return j.probeRows(), nil

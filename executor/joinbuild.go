@@ -32,7 +32,10 @@ type buildSide struct {
 	shortcuts func() *rangeJoin
 
 	keyTypes []*tipb.FieldType
-	split    *joinSplit // where rows go that do not fit; nil: nowhere
+	split    *joinSplit  // where rows go that do not fit; nil: nowhere
+	block    *buildBlock // the input, if that ends once the memory is full; split is then nil
+	// operandTables is the number of tables of a nullAwareIndex for which memory is reserved.
+	operandTables int
 	// of a part of the build side: what other parts have, for null-aware joins.
 	elsewhere struct{ rows, nulls bool }
 }
@@ -88,7 +91,7 @@ func (b *buildSide) load(ctx context.Context) (err error) {
 // make reads the side and makes the table.
 func (b *buildSide) make(ctx context.Context) error {
 	in := ReadInParallel(b.in, b.env)
-	err := EachBatch(ctx, &in, func(batch Batch) error { return b.add(batch, in.Lasting()) })
+	err := EachBatch(ctx, &in, func(batch Batch) error { return b.add(ctx, batch, in.Lasting()) })
 	if err = cmp.Or(err, in.stop()); err != nil {
 		return err
 	}
@@ -103,7 +106,7 @@ func (b *buildSide) workers() scheduler.Query {
 // finish makes the table of the rows that were collected.
 func (b *buildSide) finish(ctx context.Context) error {
 	if b.split.active() {
-		return b.split.finishBuild()
+		return b.split.finishBuild(ctx)
 	}
 	all, err := b.rows.concatenate(ctx, b.workers())
 	if err != nil {
@@ -126,14 +129,14 @@ func (b *buildSide) finish(ctx context.Context) error {
 	if b.grouper != nil {
 		size += b.grouper.Bytes()
 	}
-	if err := b.account.set(size); err == nil || !b.split.possible() {
+	if err := b.account.set(size); err == nil || b.split == nil {
 		return err
 	}
-	return b.split.finishBuild()
+	return b.split.finishBuild(ctx)
 }
 
 // add collects a batch. lasting means that its columns stay valid.
-func (b *buildSide) add(batch Batch, lasting bool) error {
+func (b *buildSide) add(ctx context.Context, batch Batch, lasting bool) error {
 	passed := batch.Sel
 	if b.filter != nil {
 		var err error
@@ -153,36 +156,46 @@ func (b *buildSide) add(batch Batch, lasting bool) error {
 		return err
 	}
 	if !b.rows.fits(batch) {
-		if !b.split.possible() {
+		if b.split == nil {
 			return errColumnTooLarge()
 		}
-		if err := b.split.splitBuild(); err != nil {
+		if err := b.split.splitBuild(ctx); err != nil {
 			return err
 		}
 	}
 	few := parallelThreshold(b.x)
-	if lasting {
+	if b.block != nil { // the collector could double beyond the memory
+		few = 0
+	} else if lasting {
 		few = min(few, PipelineRowsMax)
 	}
 	if err := b.rows.add(batch, lasting, few); err != nil {
 		return err
 	}
-	return b.charge()
+	return b.charge(ctx)
 }
 
-// tableRowBytes estimates the memory of a table for each of its rows.
+// tableRowBytes estimates the memory of the hash table for each of its rows.
 const tableRowBytes = 32
 
-// charge accounts for the rows, and for their table where that can be helped.
-func (b *buildSide) charge() error {
-	if !b.split.possible() {
+// rowBytes estimates the memory of all tables for each row.
+func (b *buildSide) rowBytes() int64 { return int64(tableRowBytes + operandRowBytes*b.operandTables) }
+
+// charge accounts for the rows, and for their tables if the join can spill.
+func (b *buildSide) charge(ctx context.Context) error {
+	size := b.rows.bytes() + b.rowBytes()*int64(b.rows.count)
+	switch {
+	case b.block != nil:
+		tight, err := b.account.resize(size)
+		b.block.full = tight || b.rows.bytes() > column.MaxData/2
+		return err
+	case b.split == nil:
 		return b.account.set(b.rows.bytes())
 	}
-	tight, err := b.account.resize(b.rows.bytes() + int64(tableRowBytes*b.rows.count) + b.split.parts.bytes())
-	if !tight {
+	if tight, err := b.account.resize(size + b.split.parts.bytes()); !tight {
 		return err
 	}
-	return b.split.splitBuild()
+	return b.split.splitBuild(ctx)
 }
 
 // refuse marks the selected rows of batch that are not in passed; both ascend. They come next in the collector.

@@ -3,10 +3,12 @@ package executor
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
+	"sync"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
@@ -19,16 +21,21 @@ import (
 // The probe rows that have the same NULL operands share a table. It hashes each build row by the operands that are NULL on neither
 // side. The join evaluates its conditions on these candidates, until the result of the left row is decided.
 //
-// A table that does not fit in memory is made piece by piece for each probe batch. A batch then hashes each build row once, but
-// its candidates remain the same. If the join also has a rangeJoin, the rows of a batch use whichever gives them fewer candidates.
+// A join that can spill reserves memory for all tables that it may need. If it also has a rangeJoin, the rows of a batch use
+// whichever gives them fewer candidates.
 //
 // Precondition: the join is an anti or mark join, keys have many build rows or there is no key, and no condition is volatile.
 type nullAwareIndex struct {
 	join       *hashJoin
 	equalities []*sideComparison
-	tables     map[operandSet]*operandTable // by the NULL operands of probe rows; each has all build rows
-	failed     bool                         // an operand of the build side cannot be evaluated
-	account    account
+	tables     *operandTables
+}
+
+// operandTables are shared by the workers of a join. The first one that needs a table makes it.
+type operandTables struct {
+	byNulls []operandTable // by the NULL operands of probe rows
+	mu      sync.Mutex     // guards account
+	account account
 }
 
 // operandSet has one bit for each indexed equality.
@@ -36,12 +43,15 @@ type operandSet uint8
 
 const maxIndexedOperands = 8
 
-// operandTable is a chained hash table of consecutive rows of joinTable.order.
+// operandTable is a chained hash table of all build rows. Workers may unlink entries concurrently.
+//
+// Invariant: a link skips only decided rows. A race may therefore restore an entry, but never loses one.
 type operandTable struct {
-	first   int32 // entries[i] is the row order[first+i]
-	entries []operandEntry
-	heads   []int32      // the first entry of each chain, or noEntry
-	ignored []operandSet // the sets of operands that the hashes of the entries omit, ascending
+	once    sync.Once
+	err     error          // of fill
+	entries []operandEntry // entries[i] is the row joinTable.order[i]
+	heads   []int32        // the first entry of each chain, or noEntry
+	ignored []operandSet   // the sets of operands that the hashes of the entries omit, ascending
 	// chain estimates how many of all build rows hash like an average one. It is only set if the join has a rangeJoin.
 	chain float64
 }
@@ -59,33 +69,53 @@ const (
 
 var errOperandFails = errors.New("executor: an operand of IN cannot be evaluated")
 
-// newNullAwareIndex returns nil if the precondition does not hold.
+// newNullAwareIndex returns an index without tables, or nil if the conditions allow none.
 func newNullAwareIndex(j *hashJoin) *nullAwareIndex {
-	d, build := j.desc, j.build
-	if j.cond == nil || len(j.cond.fromIn) == 0 || j.nullAware || !j.env.Expr.Enabled(optimization.NullAwareIndex) ||
-		!build.hasLongLists(expr.Threshold(j.env.Expr, rangeJoinCandidatesMin, 2)) ||
-		slices.ContainsFunc(slices.Concat(d.OtherConditions, d.OtherEqConditionsFromIn), expr.IsVolatile) {
+	d := j.desc
+	if j.operandTablesMax() == 0 || slices.ContainsFunc(slices.Concat(d.OtherConditions, d.OtherEqConditionsFromIn), expr.IsVolatile) {
 		return nil
 	}
 	list := j.sides().comparisons(d.OtherEqConditionsFromIn, true)
 	if len(list) == 0 {
 		return nil
 	}
-	optimization.NullAwareIndex.Applied()
-	list = list[:min(len(list), maxIndexedOperands)]
-	return &nullAwareIndex{join: j, equalities: list, tables: map[operandSet]*operandTable{}, account: newAccount(j.env)}
+	return &nullAwareIndex{join: j, equalities: list[:min(len(list), maxIndexedOperands)]}
 }
 
-// inherit shares the tables that the index of a worker's original join has, unless a search changes them.
-func (x *nullAwareIndex) inherit(from *nullAwareIndex) {
-	if from != nil && !x.join.buildLeft {
-		x.tables, x.failed = maps.Clone(from.tables), from.failed
+// operandTablesMax returns the number of tables that any probe side could need.
+func (j *hashJoin) operandTablesMax() int {
+	if j.cond == nil || len(j.cond.fromIn) == 0 || j.nullAware || !j.env.Expr.Enabled(optimization.NullAwareIndex) {
+		return 0
+	}
+	return 1 << min(len(operands(j.desc.OtherEqConditionsFromIn, tipb.ScalarFuncSig_LogicalAnd)), maxIndexedOperands)
+}
+
+// startIndex sets j.index if the precondition holds.
+func (j *hashJoin) startIndex() {
+	if !j.build.hasLongLists(expr.Threshold(j.env.Expr, rangeJoinCandidatesMin, 2)) {
+		return
+	}
+	if j.index = newNullAwareIndex(j); j.index != nil {
+		optimization.NullAwareIndex.Applied()
+		j.index.tables = &operandTables{byNulls: make([]operandTable, 1<<len(j.index.equalities)), account: newAccount(j.env)}
 	}
 }
 
 func (x *nullAwareIndex) close() {
 	if x != nil {
-		x.account.close()
+		x.tables.account.close()
+	}
+}
+
+// noteNulls adds the sets of NULL operands of a probe batch to seen. It does nothing if x is nil.
+func (x *nullAwareIndex) noteNulls(b Batch, seen map[operandSet]bool) {
+	if x == nil || !x.eval(probeOperand, b) {
+		return
+	}
+	for i := range b.Len() {
+		if nulls := x.nullsOf(probeOperand, b.Row(i)); nulls != 0 {
+			seen[nulls] = true
+		}
 	}
 }
 
@@ -126,25 +156,15 @@ func (t *operandTable) head(hash uint32) *int32 {
 	return &t.heads[uint64(hash)*uint64(len(t.heads))>>32]
 }
 
-// newTable returns a table for all build rows if memory allows it, and else for as many as it does. A table for one batch is
-// scratch memory, and is not charged if it does not fit.
-func (x *nullAwareIndex) newTable() *operandTable {
-	rows := len(x.join.build.order)
-	for x.account.set(x.account.held+int64(rows)*operandRowBytes) != nil && rows > batchRows(x.join.env.Expr) {
-		rows = (rows + 1) / 2
+// fill makes t, for probe rows whose operands nulls are NULL.
+func (x *nullAwareIndex) fill(ctx context.Context, t *operandTable, nulls operandSet) error {
+	build, order, group := x.join.build, x.join.build.order, 0
+	x.tables.mu.Lock()
+	err := x.tables.account.set(x.tables.account.held + int64(len(order))*operandRowBytes)
+	if x.tables.mu.Unlock(); err != nil {
+		return err
 	}
-	return &operandTable{entries: make([]operandEntry, rows), heads: make([]int32, rows/2+1)}
-}
-
-// fill replaces the rows of t by those from position first on, for probe rows whose operands nulls are NULL.
-func (x *nullAwareIndex) fill(ctx context.Context, t *operandTable, first int, nulls operandSet) error {
-	build := x.join.build
-	order := build.order[first:min(first+cap(t.entries), len(build.order))]
-	t.first, t.entries, t.ignored = int32(first), t.entries[:0], t.ignored[:0]
-	for i := range t.heads {
-		t.heads[i] = noEntry
-	}
-	group, _ := slices.BinarySearch(build.starts[1:], t.first+1)
+	t.entries, t.heads = make([]operandEntry, 0, len(order)), slices.Repeat([]int32{noEntry}, len(order)/2+1)
 	for rows := range slices.Chunk(order, column.BatchSize) {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -154,7 +174,7 @@ func (x *nullAwareIndex) fill(ctx context.Context, t *operandTable, first int, n
 		}
 		for i := range rows {
 			at, ignored := int32(len(t.entries)), nulls|x.nullsOf(buildOperand, i)
-			for t.first+at >= build.starts[group+1] {
+			for at >= build.starts[group+1] {
 				group++
 			}
 			if k, found := slices.BinarySearch(t.ignored, ignored); !found {
@@ -165,14 +185,14 @@ func (x *nullAwareIndex) fill(ctx context.Context, t *operandTable, first int, n
 			t.entries, *head = append(t.entries, operandEntry{hash, *head}), at
 		}
 	}
-	if build.shortcut != nil && first == 0 {
-		t.measureChains(len(build.order))
+	if build.shortcut != nil {
+		t.measureChains()
 	}
 	return nil
 }
 
-// measureChains sets chain for a build side of all rows.
-func (t *operandTable) measureChains(all int) {
+// measureChains sets chain.
+func (t *operandTable) measureChains() {
 	var squares float64
 	for _, at := range t.heads {
 		n := 0.0
@@ -181,7 +201,7 @@ func (t *operandTable) measureChains(all int) {
 		}
 		squares += n * (n - 1)
 	}
-	t.chain = squares * float64(all) / float64(len(t.entries)) / float64(len(t.entries))
+	t.chain = squares / float64(len(t.entries))
 }
 
 // buildRows returns some build rows, with only the columns that the conditions read.
@@ -199,7 +219,7 @@ func (x *nullAwareIndex) buildRows(rows []int32) Batch {
 // probe joins the rows of the current probe batch, and leaves them no candidates for the join to walk. It skips those with shorter
 // ranges, and all of them if x is nil or an operand fails to evaluate.
 func (x *nullAwareIndex) probe(ctx context.Context) error {
-	if x == nil || x.failed || !x.eval(probeOperand, x.join.probe.batch) {
+	if x == nil || !x.eval(probeOperand, x.join.probe.batch) {
 		return nil
 	}
 	side := x.join.probe
@@ -215,10 +235,7 @@ func (x *nullAwareIndex) probe(ctx context.Context) error {
 		if len(rows) == 0 {
 			continue
 		}
-		err := x.probeAlike(ctx, rows, operandSet(nulls))
-		if x.failed = errors.Is(err, errOperandFails); x.failed {
-			return nil
-		} else if err != nil {
+		if err := x.probeAlike(ctx, rows, operandSet(nulls)); err != nil && !errors.Is(err, errOperandFails) {
 			return err
 		}
 	}
@@ -231,32 +248,15 @@ func (x *nullAwareIndex) probeAlike(ctx context.Context, rows []int32, nulls ope
 	if ranges <= float64(expr.Threshold(x.join.env.Expr, rangeJoinCandidatesMin, 2)) {
 		return nil
 	}
-	held, all, t := x.account.held, len(x.join.build.order), x.tables[nulls]
-	if t == nil {
-		t = x.newTable()
-		if err := x.fill(ctx, t, 0, nulls); err != nil {
-			return err
-		}
-		if x.account.held-held == int64(all)*operandRowBytes {
-			x.tables[nulls], held = t, x.account.held
-		}
-	}
-	if t.chain >= ranges {
-		return x.account.set(held)
+	t := &x.tables.byNulls[nulls]
+	if t.once.Do(func() { t.err = x.fill(ctx, t, nulls) }); t.err != nil || t.chain >= ranges {
+		return t.err
 	}
 	err := x.search(ctx, t, rows)
-	for first := cap(t.entries); first < all && err == nil; first += cap(t.entries) {
-		if err = x.fill(ctx, t, first, nulls); err == nil {
-			err = x.search(ctx, t, rows)
-		}
-	}
-	if err != nil {
-		return err
-	}
 	for _, i := range rows {
 		x.join.probe.groups[i] = groupRefused
 	}
-	return x.account.set(held)
+	return err
 }
 
 // search pairs probe rows with their candidates in t. Those without NULLs come first, because they can decide any row.
@@ -284,15 +284,19 @@ func (x *nullAwareIndex) pair(ctx context.Context, t *operandTable, row, group i
 		decided |= rowUnknown
 	}
 	paired := 0
-	for link := t.head(hash); *link != noEntry && (j.buildLeft || j.probedState[row]&decided == 0); {
-		entry, at := &t.entries[*link], t.first+*link
+	for link := t.head(hash); j.buildLeft || j.probedState[row]&decided == 0; {
+		at := atomic.LoadInt32(link)
+		if at == noEntry {
+			break
+		}
+		entry := &t.entries[at]
 		if entry.hash != hash || at < j.build.starts[group] || at >= j.build.starts[group+1] {
 			link = &entry.next
 			continue
 		}
 		candidate := j.build.order[at]
 		if j.buildLeft && j.builtState.of(candidate)&decided != 0 {
-			*link = entry.next
+			atomic.StoreInt32(link, atomic.LoadInt32(&entry.next))
 			continue
 		}
 		pairs.probe, pairs.build, link = append(pairs.probe, row), append(pairs.build, candidate), &entry.next

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor/spill"
 )
 
 var nullAwareJoinTypes = []tipb.JoinType{tipb.JoinType_TypeAntiSemiJoin, tipb.JoinType_TypeLeftOuterSemiJoin}
@@ -97,7 +98,7 @@ func TestNullAwareIndexYieldsToShorterRanges(t *testing.T) {
 	}
 }
 
-// Memory that has room for the build side, but not for its tables, changes neither the rows nor the bound on candidates.
+// A join whose build side and operand tables exceed the memory spills.
 func TestNullAwareIndexWithLittleMemory(t *testing.T) {
 	const rows = 10_000
 	equalities := exprs(call(tipb.ScalarFuncSig_EQInt, col(0, bigint), col(5, bigint)),
@@ -105,35 +106,32 @@ func TestNullAwareIndexWithLittleMemory(t *testing.T) {
 	for _, values := range []int{2, 100_000} {
 		for _, tp := range nullAwareJoinTypes {
 			for build := range int64(2) {
-				d := joinOf(tp, nil, nil).Join
-				d.InnerIdx, d.OtherEqConditionsFromIn = build, equalities
+				root := joinOf(tp, nil, nil)
+				root.Join.InnerIdx, root.Join.OtherEqConditionsFromIn = build, equalities
 				if values == 2 {
-					d.LeftJoinKeys, d.RightJoinKeys = exprs(col(1, folded)), exprs(col(1, folded))
+					root.Join.LeftJoinKeys, root.Join.RightJoinKeys = exprs(col(1, folded)), exprs(col(1, folded))
 				}
-				run := func(spare int64) (out []string) {
-					env, sizes := testEnv(), []int{500, 500}
-					env.Memory, sizes[build] = NewMemory(0), rows
-					side := func(i int) Operator { return NewValues(spillFields, randomTable(uint64(i), sizes[i], values)...) }
-					j, err := newHashJoin(d, []Operator{side(0), side(1)}, env)
-					require.NoError(t, err)
-					require.NoError(t, j.build.load(t.Context()))
-					limit := env.Memory.Peak() + spare
-					require.NoError(t, j.Close())
-					env.Memory = NewMemory(limit)
-					j, err = newHashJoin(d, []Operator{side(0), side(1)}, env)
-					require.NoError(t, err)
-					out, err = drain(t, j)
-					require.NoError(t, err)
-					require.NoError(t, j.Close())
-					require.Zero(t, env.Memory.Used())
-					require.Less(t, j.probed, 10*rows, "%d values, %s, build side %d, %d spare bytes", values, tp, build, spare)
-					return slices.Sorted(slices.Values(out))
-				}
-				want := run(1 << 30)
-				for _, spare := range []int64{1, 6 * rows, 15 * rows} {
-					require.Equal(t, want, run(spare))
-				}
+				sides := [][]Batch{randomTable(0, 500, values), randomTable(1, 500, values)}
+				sides[build] = randomTable(2, rows, values)
+				sameSpilled(t, 900_000, false, root, sides...)
 			}
 		}
 	}
+}
+
+// A spilled join has few blocks if its probe side has few combinations of NULLs, however many the operands would allow.
+func TestSpilledNullAwareJoinReservesTablesThatItNeeds(t *testing.T) {
+	const rows = 20_000
+	d := joinOf(tipb.JoinType_TypeAntiSemiJoin, nil, nil).Join
+	d.InnerIdx = 1
+	d.OtherEqConditionsFromIn = slices.Repeat(exprs(call(tipb.ScalarFuncSig_EQInt, col(4, bigint), col(9, bigint))), maxIndexedOperands)
+	side := func(rows int) Operator { return NewValues(spillFields, randomTable(1, rows, 100)...) }
+	j, err := newHashJoin(d, []Operator{side(rows + 1), side(rows)}, spilling(&spill.MemFS{}, 16<<20))
+	require.NoError(t, err)
+	out, err := drain(t, j)
+	require.NoError(t, err)
+	require.Len(t, out, 1)
+	require.True(t, j.split.active())
+	require.Equal(t, 1, j.build.operandTables)
+	require.NoError(t, j.Close())
 }

@@ -33,12 +33,7 @@ func (j *hashJoin) AcceptMorsels() { j.parallel.accepted = true }
 func (j *hashJoin) probeInParallel(ctx context.Context, m *Morsels) error {
 	stage := len(m.stages)
 	m.Then(func(w *Worker, in Operator) (Operator, error) {
-		member, err := j.newMember(w.team.ctx, w.Env, in, stage == len(m.stages)-1)
-		if err == nil && member.index != nil {
-			member.index.inherit(j.index)
-			w.ended = append(w.ended, member.index.close)
-		}
-		return member, err
+		return j.newMember(w.team.ctx, w.Env, in, stage == len(m.stages)-1)
 	})
 	if s, ok := j.probe.input.(*probeSlices); ok {
 		s.parallel = true
@@ -51,16 +46,23 @@ func (j *hashJoin) probeInParallel(ctx context.Context, m *Morsels) error {
 func (j *hashJoin) newMember(ctx context.Context, env *Env, in Operator, last bool) (*hashJoin, error) {
 	shared := &Broadcast{fields: j.build.in.Fields()}
 	shared.table.Store(&j.build.joinTable)
-	w, err := j.over(shared.Source(), in, false, env)
+	side := in
+	if j.carried != nil { // in has one more column
+		side = NewValues(j.probe.in.Fields())
+	}
+	w, err := j.over(shared.Source(), side, env)
 	if err != nil {
 		return nil, err
 	}
 	w.build.shared = shared // its rows have passed the conditions of their side
-	w.member, w.builtState = true, j.builtState
+	w.member, w.builtState, w.carried, w.probe.input = true, j.builtState, j.carried, in
 	if last && IsLasting(in) {
 		w.output.lazy, w.output.apart = j.output.lazy, true
 	}
-	return w, w.prepare(ctx)
+	if err = w.prepare(ctx); w.index != nil {
+		w.index.tables = j.index.tables
+	}
+	return w, err
 }
 
 // Lasting implements Lasting.
@@ -83,7 +85,7 @@ const probeSlicesMin = 64
 func (j *hashJoin) sliceProbe() {
 	least := float64(parallelThreshold(j.env.Expr)) / max(j.build.listLength, 1)
 	if (j.kind.pairs || j.cond != nil) && least < float64(batchRows(j.env.Expr))/4 {
-		j.probe.input = &probeSlices{Operator: j.probe.in, least: max(int(least), 1)}
+		j.probe.input = &probeSlices{Operator: j.probe.input, least: max(int(least), 1)}
 	}
 }
 

@@ -21,23 +21,24 @@ type probeSide struct {
 	input  Operator // in, or its slices
 	cols   []arrow.Array
 	// What is done with the columns, of which that of the probe side numbered 0 is the one numbered first.
-	output *joinOutput
-	cond   *pairConditions
-	first  int
-	found  []int32
-	dense  *compactor
-	batch  Batch
-	active bool // batch is being worked on
-	values []arrow.Array
-	groups []int32 // of each selected row: key number, -1 or groupRefused
-	at     int     // the selected row whose candidates come next
-	within int     // how many of them are done
-	pairs  pairs
-	short  *rangeJoin // that are ready for the batch; nil: there are none
-	walk   walk
-	long   bool         // the sample has left out candidates
-	state  []rowState   // of the rows, for the walk after the sample
-	built  sharedStates // of the build rows, for walkUnmatched
+	output  *joinOutput
+	cond    *pairConditions
+	first   int
+	found   []int32
+	dense   *compactor
+	batch   Batch
+	numbers []int64 // of the rows of batch, for hashJoin.carried
+	active  bool    // batch is being worked on
+	values  []arrow.Array
+	groups  []int32 // of each selected row: key number, -1 or groupRefused
+	at      int     // the selected row whose candidates come next
+	within  int     // how many of them are done
+	pairs   pairs
+	short   *rangeJoin // that are ready for the batch; nil: there are none
+	walk    walk
+	long    bool         // the sample has left out candidates
+	state   []rowState   // of the rows, for the walk after the sample
+	built   sharedStates // of the build rows, for walkUnmatched
 	// unknown: the candidates are those that compare as unknown, of a null-aware join.
 	unknown bool
 	lists   [][]int32 // candidates of each selected row in that case

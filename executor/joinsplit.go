@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -9,7 +10,9 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -18,12 +21,12 @@ import (
 // of the hash. All that a row can match is in its pair; so the parts' results together are the result. What a null-aware
 // join wants to know of the whole build side, whether it has rows and NULLs, is told to each part.
 //
-// No hash divides the rows of one key. So a pair whose build side is too large builds from its probe side if that is smaller (role
-// reversal).
+// No hash divides the rows of one key, or those of a join without keys. Such a pair is a blockJoin.
 type joinSplit struct {
 	join  *hashJoin
 	depth int
 
+	keys    int         // the number of keys that are hashed: all or none
 	parts   *partitions // of the side being read
 	sides   [2][]*spill.Run
 	peaks   [fanOut]int64 // of the memory of each pair
@@ -38,33 +41,42 @@ const (
 	sideProbe
 )
 
-// possible reports whether rows of the build side may go to files.
-func (s *joinSplit) possible() bool { return s != nil && s.depth < maxSplits }
-
-// active reports whether they have.
+// active reports whether rows of the build side have gone to files.
 func (s *joinSplit) active() bool { return s != nil && s.started }
 
+// beginSide begins the files of a side.
+func (s *joinSplit) beginSide(in Operator) {
+	j := s.join
+	if s.started = true; !j.nullAware || j.cond == nil { // otherwise a row with a NULL key meets all rows of the other side
+		s.keys = len(j.build.keyTypes)
+	}
+	s.parts = newPartitions(&j.account, in.Fields(), j.build.keyTypes[:s.keys], s.depth)
+}
+
 // splitBuild moves the collected rows of the build side to files.
-func (s *joinSplit) splitBuild() (err error) {
+func (s *joinSplit) splitBuild(ctx context.Context) error {
 	b := s.join.build
-	s.started = true
 	if s.parts == nil {
-		if s.parts, err = newPartitions(&s.join.account, b.in.Fields(), b.keyTypes, s.depth); err != nil {
-			return err
-		}
+		s.beginSide(b.in)
 	}
 	for _, rows := range b.rows.all() {
 		keys, err := b.converted(elementsAt(rows.Cols, b.rows.places))
 		if err != nil {
 			return err
 		}
-		if err := s.parts.add(s.useful(Batch{Cols: rows.Cols[:b.rows.inputs], Rows: rows.Rows}, keys)); err != nil {
+		rows, keys = s.useful(Batch{Cols: rows.Cols[:b.rows.inputs], Rows: rows.Rows}, keys[:s.keys])
+		if err := s.parts.addLater(ctx, s.workers(), rows, keys); err != nil {
 			return err
 		}
 	}
+	err := s.parts.addPending(ctx, s.workers())
 	b.rows.reset()
 	b.refused = nil // the conditions are looked at again
-	return s.join.set(s.parts.bytes())
+	return cmp.Or(err, s.join.set(s.parts.bytes()))
+}
+
+func (s *joinSplit) workers() scheduler.Query {
+	return s.join.env.workersFor(optimization.ParallelJoin)
 }
 
 // useful selects the rows of the build side but for those that no result depends on: they have NULL in a key and are not
@@ -91,8 +103,8 @@ func (s *joinSplit) useful(all Batch, keys []arrow.Array) (Batch, []arrow.Array)
 }
 
 // finishBuild ends the build side.
-func (s *joinSplit) finishBuild() error {
-	if err := s.splitBuild(); err != nil {
+func (s *joinSplit) finishBuild(ctx context.Context) error {
+	if err := s.splitBuild(ctx); err != nil {
 		return err
 	}
 	b := s.join.build
@@ -109,24 +121,32 @@ func (s *joinSplit) finishSide(side int) (err error) {
 	return s.join.set(0)
 }
 
-// splitProbe reads the other side to its end.
-func (s *joinSplit) splitProbe(ctx context.Context) (err error) {
-	p := s.join.probe
-	if s.parts, err = newPartitions(&s.join.account, p.in.Fields(), s.join.build.keyTypes, s.depth); err != nil {
-		return err
+// splitProbe reads the other side to its end. The pairs then reserve memory only for the operand tables that it needs.
+func (s *joinSplit) splitProbe(ctx context.Context) error {
+	j := s.join
+	s.beginSide(j.probe.in)
+	in, index, nulls := ReadInParallel(j.probe.in, j.env), newNullAwareIndex(j), map[operandSet]bool{0: true}
+	err := EachBatch(ctx, &in, func(b Batch) error {
+		index.noteNulls(b, nulls)
+		return s.addProbe(ctx, retain(b, &in))
+	})
+	if err = cmp.Or(err, in.stop()); err == nil {
+		err = s.parts.addPending(ctx, s.workers())
 	}
-	if err := EachBatch(ctx, p.in, s.addProbe); err != nil {
+	if j.build.operandTables = min(j.build.operandTables, len(nulls)); err != nil {
 		return err
 	}
 	return s.finishSide(sideProbe)
 }
 
-func (s *joinSplit) addProbe(b Batch) (err error) {
+// addProbe takes a lasting batch.
+func (s *joinSplit) addProbe(ctx context.Context, b Batch) (err error) {
 	p := s.join.probe
 	if p.filter != nil && !p.keep {
 		if b.Sel, err = p.filter.Apply(b); err != nil {
 			return err
 		}
+		b.Sel = slices.Clone(b.Sel)
 	}
 	if b.Len() == 0 {
 		return nil
@@ -134,10 +154,8 @@ func (s *joinSplit) addProbe(b Batch) (err error) {
 	if err := p.evalKeys(b); err != nil {
 		return err
 	}
-	if err := s.parts.add(b, p.values); err != nil {
-		return err
-	}
-	return s.join.set(s.parts.bytes())
+	keys := column.Compact(Batch{Cols: p.values[:s.keys], Rows: b.Len()})
+	return cmp.Or(s.parts.addLater(ctx, s.workers(), b, keys.Cols), s.join.set(s.parts.bytes()))
 }
 
 // nextBatch gives the results of one pair after another. Workers join several at a time if memory allows it.
@@ -173,19 +191,14 @@ func (s *joinSplit) nextBatch(ctx context.Context) (b Batch, err error) {
 
 // pairsAtOnce returns how many of the remaining pairs have room for their tables in a quarter of the query's memory.
 func (s *joinSplit) pairsAtOnce() int {
-	if !s.join.canUseWorkers() {
+	if !s.join.canUseWorkers() || s.keys == 0 {
 		return 1
 	}
 	largest := int64(1)
 	for _, run := range s.sides[sideBuild][s.next:] {
-		largest = max(largest, joinTableBytes(run, s.join.build.in))
+		largest = max(largest, run.RawBytes()+run.Rows()*(s.join.build.rowBytes()+int64(8*len(s.join.build.in.Fields()))))
 	}
 	return int(min(s.join.env.Memory.Share(2*spillAbove, math.MaxInt64)/largest, int64(fanOut-s.next)))
-}
-
-// joinTableBytes estimates the memory of a table of some rows of side.
-func joinTableBytes(run *spill.Run, side Operator) int64 {
-	return run.RawBytes() + run.Rows()*int64(tableRowBytes+8*len(side.Fields()))
 }
 
 // morsels hands over the remaining pairs. A pair that does not fit after all is split again by its worker.
@@ -224,13 +237,18 @@ func (s *joinSplit) open(pair int, env *Env) (*pairJoin, error) {
 	if err != nil {
 		return nil, err
 	}
+	all := int64(0)
+	for _, run := range s.sides[sideBuild] {
+		all += run.Rows()
+	}
+	if s.depth+1 == maxSplits || 2*build.Rows() > all {
+		return &pairJoin{Operator: newBlockJoin(s.join, b, build.Rows(), probe, env), split: s, pair: pair}, nil
+	}
 	p, err := newRunSource(s.join.probe.in.Fields(), probe)
 	if err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
-	size := joinTableBytes(build, b)
-	reversed := !s.join.nullAware && size > env.Memory.Share(spillAbove, math.MaxInt64) && joinTableBytes(probe, p) < size/2
-	part, err := s.join.over(b, p, reversed, env)
+	part, err := s.join.over(b, p, env)
 	if err != nil {
 		return nil, errors.Join(err, b.Close(), p.Close())
 	}
@@ -248,8 +266,8 @@ func (p *pairJoin) Next(ctx context.Context) (Batch, error) {
 
 func (p *pairJoin) Close() error {
 	s := p.split
-	if j, ok := p.Operator.(*hashJoin); ok {
-		s.peaks[p.pair] = j.peak
+	if j, ok := p.Operator.(interface{ memoryMax() int64 }); ok {
+		s.peaks[p.pair] = j.memoryMax()
 	}
 	return errors.Join(p.Operator.Close(), s.sides[sideBuild][p.pair].Remove(), s.sides[sideProbe][p.pair].Remove())
 }

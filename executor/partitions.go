@@ -8,7 +8,9 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -19,37 +21,42 @@ const (
 	maxSplits = 4
 )
 
-// partitions splits rows by a hash of their keys into fanOut files. Rows are staged until there is a frame of them.
+// partitions splits rows by a hash of their keys into fanOut files, in which they keep their order. Without keys, all go to the
+// first. Rows are staged until there is a frame of them.
 type partitions struct {
-	hasher *agg.Hasher
-	shift  int // where the bits of the hash are that choose the file
-	hashes []uint64
-	files  [fanOut]*spill.Writer
+	keyTypes []*tipb.FieldType
+	shift    int // where the bits of the hash are that choose the file
+	files    [fanOut]*spill.Writer
 	scatter
+	pending      []keyedBatch
+	pendingBytes int64
+}
+
+// keyedBatch is a batch with the dense keys of its selected rows.
+type keyedBatch struct {
+	Batch
+	keys []arrow.Array
+	rows [fanOut][]int32 // of each file
 }
 
 // newPartitions splits rows of the given types that have been split depth times before.
-func newPartitions(a *account, types, keys []*tipb.FieldType, depth int) (*partitions, error) {
-	hasher, err := agg.NewHasher(keys)
-	if err != nil {
-		return nil, err
-	}
-	p := &partitions{hasher: hasher, shift: 64 - splitBits*(depth+1)}
+func newPartitions(a *account, types, keys []*tipb.FieldType, depth int) *partitions {
+	p := &partitions{keyTypes: keys, shift: 64 - splitBits*(depth+1)}
 	p.scatter = newScatter(types, fanOut, int(a.memory.Share(8*fanOut, frameBytes/4)), func(i int, b Batch) error {
 		return p.files[i].Write(b)
 	})
 	for i := range p.files {
 		p.files[i] = a.dir.NewWriter(types)
 	}
-	return p, nil
+	return p
 }
 
-// bytes is the memory of what is staged.
+// bytes is the memory of what is pending or staged.
 func (p *partitions) bytes() int64 {
 	if p == nil {
 		return 0
 	}
-	n := int64(0)
+	n := p.pendingBytes
 	for _, stage := range p.stages {
 		n += stage.bytes()
 	}
@@ -58,12 +65,56 @@ func (p *partitions) bytes() int64 {
 
 // add takes the selected rows of b, whose keys are dense columns.
 func (p *partitions) add(b Batch, keys []arrow.Array) error {
-	p.hashes = p.hasher.Hash(keys, b.Len(), p.hashes)
-	for i, h := range p.hashes {
-		at := h >> p.shift % fanOut
-		p.rows[at] = append(p.rows[at], int32(b.Row(i)))
+	p.pending = append(p.pending, keyedBatch{Batch: b, keys: keys})
+	return p.addPending(context.Background(), scheduler.Query{})
+}
+
+// addLater is add for a batch that stays valid until addPending, which it calls once there is enough work for several workers.
+func (p *partitions) addLater(ctx context.Context, q scheduler.Query, b Batch, keys []arrow.Array) error {
+	p.pending = append(p.pending, keyedBatch{Batch: b, keys: keys})
+	if p.pendingBytes += column.Size(b) + 16*int64(b.Len()); p.pendingBytes < int64(fanOut*p.frame/2) {
+		return nil
 	}
-	return p.scatter.add(b)
+	return p.addPending(ctx, q)
+}
+
+// addPending has workers hash the pending batches, and then fill one file each.
+func (p *partitions) addPending(ctx context.Context, q scheduler.Query) error {
+	batches := p.pending
+	p.pending, p.pendingBytes = nil, 0
+	if err := q.ForEach(ctx, len(batches), func(_, n int) error { return p.assign(&batches[n]) }); err != nil {
+		return err
+	}
+	return q.ForEach(ctx, fanOut, func(_, i int) error {
+		for n := range batches {
+			for rows := range slices.Chunk(batches[n].rows[i], column.BatchSize/fanOut) { // frames stay small if keys are skewed
+				if err := p.addTo(i, batches[n].Batch, rows); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// assign fills b.rows.
+func (p *partitions) assign(b *keyedBatch) error {
+	if len(b.keys) == 0 {
+		b.rows[0] = selectedRows(nil, b.Batch, 0, b.Len())
+		return nil
+	}
+	hasher, err := agg.NewHasher(p.keyTypes)
+	if err != nil {
+		return err
+	}
+	for i := range b.rows {
+		b.rows[i] = make([]int32, 0, b.Len()/(fanOut*3/4))
+	}
+	for i, h := range hasher.Hash(b.keys, b.Len(), nil) {
+		at := h >> p.shift % fanOut
+		b.rows[at] = append(b.rows[at], int32(b.Row(i)))
+	}
+	return nil
 }
 
 // finish returns the files that have rows. The caller removes them, after an error too.

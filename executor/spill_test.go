@@ -15,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -213,6 +214,27 @@ func TestOrderedConcatSpills(t *testing.T) {
 	sameSpilled(t, 400_000, false, root, randomTable(1, 30_000, 5))
 }
 
+// A GROUP_CONCAT that is cut returns a prefix of the whole text, and needs memory only for that.
+func TestCutConcatKeepsPrefix(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		f := fn(tipb.ExprType_GroupConcat, varchar, col(4, bigint), col(1, folded), strConst(rapid.StringMatching(",{0,2}").Draw(t, "sep")))
+		if rapid.Bool().Draw(t, "ordered") {
+			f.OrderBy = drawItems(t)
+		}
+		root, length := aggOf(leaf(0), nil, f), rapid.IntRange(4, 300).Draw(t, "length")
+		in := randomTable(rapid.Uint64().Draw(t, "seed"), 5_000, rapid.SampledFrom([]int{3, 1000}).Draw(t, "values"))
+		whole, err := rowsUnder(t, testEnv(), root, in)
+		require.NoError(t, err)
+		env := testEnv()
+		env.Memory, env.Expr.GroupConcatMaxLen, env.Expr.MaxAllowedPacket = NewMemory(30_000), uint64(length), 1000
+		env.Expr.Warnings = new(expr.Warnings)
+		cut, err := rowsUnder(t, env, root, in)
+		require.NoError(t, err)
+		require.Equal(t, []string{whole[0][:length]}, cut)
+		require.EqualValues(t, 1, env.Expr.Warnings.Count)
+	})
+}
+
 // With DISTINCT, a value that comes again after a spill, perhaps in another case or with another sort key, does not count.
 func TestDistinctOrderedConcatSpills(t *testing.T) {
 	rest := func(n int64) *tipb.Expr {
@@ -322,11 +344,10 @@ func TestJoinSpills(t *testing.T) {
 	})
 }
 
-// A key whose rows exceed the memory joins if the other side has few rows with it.
+// A key whose rows exceed the memory is joined in blocks.
 func TestJoinSpillsSkewedBuildSide(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed, root := rapid.Uint64().Draw(t, "seed"), drawJoin(t)
-		root.Join.IsNullAwareSemiJoin = nil
 		hot := randomTable(seed, 3, 1_000)
 		sides := [][]Batch{slices.Concat(randomTable(seed+1, 500, 1_000), hot), randomTable(seed+2, 500, 1_000)}
 		for range 10 {
@@ -343,9 +364,34 @@ func TestJoinSpillsSkewedBuildSide(t *testing.T) {
 	})
 }
 
+// Joins whose rows no hash divides run in blocks: those without keys, and null-aware ones with a condition.
+func TestBlockJoinMatchesHashJoin(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		seed, root, n := rapid.Uint64().Draw(t, "seed"), drawJoin(t), len(spillFields)
+		d := root.Join
+		if d.JoinType == tipb.JoinType_TypeInnerJoin && rapid.Bool().Draw(t, "full") {
+			d.JoinType = FullOuterJoin
+		}
+		if !d.GetIsNullAwareSemiJoin() {
+			d.LeftJoinKeys, d.RightJoinKeys = nil, nil
+		}
+		near := call(tipb.ScalarFuncSig_PlusInt, col(4, bigint), intConst(rapid.Int64Range(1, 30).Draw(t, "width")))
+		d.OtherConditions = append(d.OtherConditions, call(tipb.ScalarFuncSig_GEInt, col(n+4, bigint), col(4, bigint)),
+			call(tipb.ScalarFuncSig_LTInt, col(n+4, bigint), near))
+		d.RightConditions = d.LeftConditions // leaves enough rows to spill
+		sides := [][]Batch{randomTable(seed, 1_500, 30), randomTable(seed+1, 1_500, 30)}
+		if d.GetIsNullAwareSemiJoin() { // tests all pairs of NULLs
+			sides[0] = slices.Concat(sides[0][:1], sides[0][13:])
+		}
+		sameSpilled(t, rapid.Int64Range(100_000, 160_000).Draw(t, "limit"), false, root, sides...)
+	})
+}
+
 func TestJoinFullDisk(t *testing.T) {
 	j := &tipb.Join{Children: []*tipb.Executor{leaf(0), leaf(1)}, InnerIdx: 1, LeftJoinKeys: exprs(col(0, bigint)),
 		RightJoinKeys: exprs(col(0, bigint))}
+	testFullDisk(t, 200_000, &tipb.Executor{Tp: tipb.ExecType_TypeJoin, Join: j}, randomTable(1, 4_000, 10_000), randomTable(2, 4_000, 10_000))
+	j.JoinType, j.LeftJoinKeys, j.RightJoinKeys = tipb.JoinType_TypeSemiJoin, nil, nil
 	testFullDisk(t, 200_000, &tipb.Executor{Tp: tipb.ExecType_TypeJoin, Join: j}, randomTable(1, 4_000, 10_000), randomTable(2, 4_000, 10_000))
 }
 
@@ -355,6 +401,7 @@ func TestSpillClosedEarly(t *testing.T) {
 		sortOf(leaf(0), by(false, col(3, double))),
 		aggOf(leaf(0), exprs(col(4, bigint)), fn(tipb.ExprType_Count, bigint, intConst(1))),
 		joinOf(tipb.JoinType_TypeInnerJoin, exprs(col(4, bigint)), exprs(col(4, bigint))),
+		joinOf(tipb.JoinType_TypeLeftOuterJoin, nil, nil),
 	} {
 		fs := &spill.MemFS{}
 		in := randomTable(1, 4_000, 1000)

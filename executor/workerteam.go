@@ -72,7 +72,6 @@ type Worker struct {
 	meter     meter
 	own       Summary // of all steps; what is not in summaries belongs to the team's owner
 	summaries []*workerSummary
-	ended     []func() // of its stages; see Morsels.ended
 }
 
 const (
@@ -385,9 +384,6 @@ func (t *workerTeam) close() (err error) {
 	for _, w := range t.workers {
 		err = errors.Join(err, w.source.Close())
 		collectWarnings(t.env.Expr.Warnings, w.Env)
-		for _, f := range w.ended {
-			f()
-		}
 	}
 	t.meter.add(t.workers)
 	if t.morsels.ended != nil {
