@@ -304,11 +304,7 @@ func appendParts(parts []part, runs []*spill.Run, depth int) []part {
 }
 
 func removeAll(parts []part) error {
-	var errs []error
-	for _, p := range parts {
-		errs = append(errs, p.run.Remove())
-	}
-	return errors.Join(errs...)
+	return releaseAll(parts, func(p part) error { return p.run.Remove() })
 }
 
 // mergePart fills the table with the groups of the last file pending.

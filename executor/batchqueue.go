@@ -46,9 +46,7 @@ func (q *batchQueue) clear() (err error) {
 	if q.reader != nil {
 		err = errors.Join(err, q.reader.Close())
 	}
-	if q.run != nil {
-		err = errors.Join(err, q.run.Remove())
-	}
+	err = errors.Join(err, q.run.Remove())
 	*q = batchQueue{}
 	return err
 }

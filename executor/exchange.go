@@ -134,17 +134,7 @@ func (p *Partitioner) assignByRange(b Batch) (only int, ok bool) {
 }
 
 // RangeOf returns the number of ascending bounds that are at most v.
-func RangeOf(bounds []int64, v int64) int {
-	low, high := 0, len(bounds)
-	for low < high {
-		if mid := (low + high) / 2; bounds[mid] <= v {
-			low = mid + 1
-		} else {
-			high = mid
-		}
-	}
-	return low
-}
+func RangeOf(bounds []int64, v int64) int { return upperBound(bounds, v) }
 
 // Flush emits the buffered rows of all partitions.
 func (p *Partitioner) Flush() error { return p.flush() }

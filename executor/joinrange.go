@@ -255,14 +255,14 @@ func (s *rangeJoin) unionCandidates(t *rangeIndex, row int) []int32 {
 }
 
 // lowerBound returns the number of sorted keys that are less than key.
-func lowerBound(keys []uint64, key uint64) int {
+func lowerBound[T int64 | uint64](keys []T, key T) int {
 	n, _ := slices.BinarySearch(keys, key)
 	return n
 }
 
 // upperBound returns the number of sorted keys that are not greater than key.
-func upperBound(keys []uint64, key uint64) int {
-	if key == math.MaxUint64 {
+func upperBound[T int64 | uint64](keys []T, key T) int {
+	if key+1 < key {
 		return len(keys)
 	}
 	return lowerBound(keys, key+1)

@@ -296,28 +296,24 @@ func (s sortOp) newReader(w *Worker, in Operator) (Operator, error) {
 }
 
 func (s sortOp) Next(ctx context.Context) (Batch, error) {
-	if !s.ready {
-		if err := s.consume(ctx); err != nil {
+	return s.consumeAndOutput(ctx, s.newReader, s.take)
+}
+
+// consumeAndOutput is Next. Its first call passes the results of the stage to take.
+func (s *sorted) consumeAndOutput(ctx context.Context, stage Stage, take func(context.Context, Batch, bool) error) (Batch, error) {
+	if !s.ready && s.env.hasWorkers(optimization.ParallelSort) {
+		s.input.allowWorkers(s.items, stage)
+	}
+	for !s.ready {
+		b, lasting, err := s.input.next(ctx)
+		if errors.Is(err, io.EOF) {
+			err = s.finish(ctx)
+		} else if err == nil {
+			err = take(ctx, b, lasting)
+		}
+		if err != nil {
 			return Batch{}, err
 		}
 	}
 	return s.output(ctx)
-}
-
-func (s sortOp) consume(ctx context.Context) error {
-	if s.env.hasWorkers(optimization.ParallelSort) {
-		s.input.allowWorkers(s.items, s.newReader)
-	}
-	for {
-		b, lasting, err := s.input.next(ctx)
-		if errors.Is(err, io.EOF) {
-			return s.finish(ctx)
-		}
-		if err != nil {
-			return err
-		}
-		if err := s.take(ctx, b, lasting); err != nil {
-			return err
-		}
-	}
 }

@@ -167,12 +167,4 @@ func (s *sorted) fanIn() int {
 	return int(max(2, s.memory.Share(4, fanInMax*frame)/frame))
 }
 
-func removeRuns(runs []*spill.Run) error {
-	var errs []error
-	for _, r := range runs {
-		if r != nil {
-			errs = append(errs, r.Remove())
-		}
-	}
-	return errors.Join(errs...)
-}
+func removeRuns(runs []*spill.Run) error { return releaseAll(runs, (*spill.Run).Remove) }

@@ -2,7 +2,6 @@ package executor
 
 import (
 	"context"
-	"errors"
 	"io"
 
 	"github.com/pingcap/tipb/go-tipb"
@@ -76,44 +75,28 @@ func (t *topN) newReader(w *Worker, in Operator) (Operator, error) {
 }
 
 func (t *topN) Next(ctx context.Context) (Batch, error) {
-	if !t.ready {
-		if err := t.consume(ctx); err != nil {
-			return Batch{}, err
-		}
+	if t.limit == 0 {
+		return Batch{}, io.EOF
 	}
-	return t.output(ctx)
+	return t.consumeAndOutput(ctx, t.newReader, t.takeAndPrune)
 }
 
-func (t *topN) consume(ctx context.Context) error {
-	if t.env.hasWorkers(optimization.ParallelSort) {
-		t.input.allowWorkers(t.items, t.newReader)
+func (t *topN) takeAndPrune(ctx context.Context, b Batch, lasting bool) error {
+	runs := len(t.runs)
+	if err := t.take(ctx, b, lasting); err != nil {
+		return err
 	}
-	for t.limit > 0 {
-		b, lasting, err := t.input.next(ctx)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return err
-		}
-		runs := len(t.runs)
-		if err := t.take(ctx, b, lasting); err != nil {
-			return err
-		}
-		if len(t.runs) > runs {
-			t.shared.lower(t.spilledBound())
-		}
-		if t.reader.scan != nil {
-			t.loads++
-		}
-		if t.collected() > t.limit && t.collected()+loadRows*t.loads >= t.pruneAt {
-			t.loads = 0
-			if err := t.prune(ctx); err != nil {
-				return err
-			}
-		}
+	if len(t.runs) > runs {
+		t.shared.lower(t.spilledBound())
 	}
-	return t.finish(ctx)
+	if t.reader.scan != nil {
+		t.loads++
+	}
+	if t.collected() <= t.limit || t.collected()+loadRows*t.loads < t.pruneAt {
+		return nil
+	}
+	t.loads = 0
+	return t.prune(ctx)
 }
 
 // prune keeps the first N rows and lowers the threshold to the prefix of the last one. Of a large input it keeps, unsorted, the

@@ -2,7 +2,6 @@ package executor
 
 import (
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -49,19 +48,6 @@ func TestTopNMatchesSort(t *testing.T) {
 					"%s %v %d", name, desc, n)
 			}
 		}
-	}
-}
-
-func TestNthSmallestMatchesSort(t *testing.T) {
-	rng := rand.New(rand.NewPCG(5, 6))
-	for range 200 {
-		keys := make([]uint64, 1+rng.IntN(300))
-		for i := range keys {
-			keys[i] = rng.Uint64() >> rng.IntN(64) << rng.IntN(8)
-		}
-		keys[0] = []uint64{0, math.MaxUint64, 1 << 63}[rng.IntN(3)]
-		n := rng.IntN(len(keys))
-		require.Equal(t, slices.Sorted(slices.Values(keys))[n], nthSmallest(slices.Clone(keys), n))
 	}
 }
 

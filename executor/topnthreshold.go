@@ -3,12 +3,12 @@ package executor
 import (
 	"context"
 	"math"
-	"math/bits"
 	"slices"
 	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/simd"
 )
@@ -26,7 +26,7 @@ type topNThreshold struct {
 	shared   *sharedBound
 	last     *boundRow // the N-th row of an earlier batch; may be nil
 	prefixes []uint64  // of the current batch
-	least    []uint64  // scratch space for nthSmallest
+	least    []uint64  // scratch space for the N-th prefix
 	rows     []int32   // result of filter; never nil, which would select all rows
 }
 
@@ -110,7 +110,7 @@ func (t *topNThreshold) filter(b Batch, specs []sortSpec, keys []arrow.Array) []
 	for _, r := range t.rows {
 		t.least = append(t.least, t.prefixes[r])
 	}
-	bound = nthSmallest(t.least, t.limit-1)
+	bound = agg.Quickselect(t.least, t.limit-1)
 	t.shared.lower(bound)
 	t.rows = slices.DeleteFunc(t.rows, func(r int32) bool { return t.prefixes[r] > bound })
 	return t.rows
@@ -124,35 +124,6 @@ func (t *topNThreshold) keepFirst(ctx context.Context, x *expr.Context, specs []
 	t.last = &boundRow{gatherAll(nil, keys, t.rows[t.limit-1:]), t.prefixes[t.rows[t.limit-1]]}
 	slices.Sort(t.rows)
 	return t.rows, err
-}
-
-// nthSmallest returns the key at index n in ascending order, and overwrites keys. It is a radix select: it buckets the keys by the
-// highest bits in which they differ, and continues with the bucket that contains the result. That takes at most eight rounds for
-// any input.
-func nthSmallest(keys []uint64, n int) uint64 {
-	const digit = 8
-	for {
-		least, greatest := slices.Min(keys), slices.Max(keys)
-		if least == greatest {
-			return least
-		}
-		shift := max(bits.Len64(least^greatest)-digit, 0)
-		var counts [1 << digit]int
-		for _, w := range keys {
-			counts[byte(w>>shift)]++
-		}
-		at := 0
-		for ; n >= counts[at]; at++ {
-			n -= counts[at]
-		}
-		kept := keys[:0]
-		for _, w := range keys {
-			if byte(w>>shift) == byte(at) {
-				kept = append(kept, w)
-			}
-		}
-		keys = kept
-	}
 }
 
 // TopRows exposes the threshold of a TopN to the scan below it, for top-N block skipping. It refers to the first ORDER BY column.

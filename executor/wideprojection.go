@@ -48,7 +48,7 @@ func (p *wideProjection) Next(ctx context.Context) (Batch, error) {
 	if err != nil {
 		return Batch{}, withCopy(err, p.desc, newProjection)
 	}
-	if err := evalAll(p.exprs, b, p.cols); err != nil {
+	if b, err = project(p.exprs, b, p.cols); err != nil {
 		return Batch{}, err
 	}
 	bytes := 1
@@ -58,5 +58,5 @@ func (p *wideProjection) Next(ctx context.Context) (Batch, error) {
 		}
 	}
 	p.step = max(1, min(b.Len()*wideBatchBytes/bytes, p.step*wideStepGrowth, column.BatchSize))
-	return Batch{Cols: p.cols, Sel: b.Sel, Rows: b.Rows}, nil
+	return b, nil
 }

@@ -251,5 +251,3 @@ func (l *totalsLookup) Next(ctx context.Context) (Batch, error) {
 	b.Cols = gatherAll(slices.Clip(b.Cols[:len(w.fields)-len(w.totals)]), w.totals, l.partitions)
 	return b, nil
 }
-
-var _ Operator = (*hashWindow)(nil)

@@ -96,14 +96,9 @@ func (l *rowLog) forget(row int64) error {
 }
 
 func (l *rowLog) close() error {
-	errs := []error{releaseAll(l.cursors, (*cursor).close)}
-	for _, p := range l.pieces {
-		if p.run != nil {
-			errs = append(errs, p.run.Remove())
-		}
-	}
+	err := errors.Join(releaseAll(l.cursors, (*cursor).close), releaseAll(l.pieces, func(p logPiece) error { return p.run.Remove() }))
 	l.pieces = nil
-	return errors.Join(errs...)
+	return err
 }
 
 // cursor reads a log. It holds the batches that it has looked at until it is told to forget them; rows before those are

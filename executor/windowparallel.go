@@ -21,14 +21,12 @@ import (
 // See window.canParallelize for the precondition. The statement's goroutine computes the first chunk, which is the whole input of
 // most queries. It also computes a chunk that is too large to buffer, as a stream, between two pipelines.
 type parallelWindow struct {
-	desc    *tipb.Window
-	env     *Env
-	fields  []*tipb.FieldType
-	chunk   *windowChunk
-	local   *window // of the current chunk; nil while there is a pipeline
-	out     parallelOutput
-	started bool
-	drained bool // the consumer is likely to read all rows
+	desc   *tipb.Window
+	env    *Env
+	fields []*tipb.FieldType
+	chunk  *windowChunk
+	local  *window // of the current chunk; nil while there is a pipeline
+	out    parallelOutput
 	// localRows is the least size of a local chunk. It doubles with each, so there are few pipelines.
 	localRows int
 	peak      int64 // memory of one chunk
@@ -70,13 +68,7 @@ func (t *parallelWindow) Close() error {
 	return errors.Join(t.out.close(), t.closeLocal(), t.chunk.in.Close())
 }
 
-// AcceptMorsels is called by the function of that name.
-func (t *parallelWindow) AcceptMorsels() {
-	t.out.accepted = true
-	for ; t != nil; t, _ = undecorated(t.chunk.in).(*parallelWindow) {
-		t.drained = true
-	}
-}
+func (t *parallelWindow) AcceptMorsels() { t.out.accepted = true }
 
 func (t *parallelWindow) memoryMax() int64 {
 	if t.local != nil {
@@ -93,11 +85,6 @@ func (t *parallelWindow) closeLocal() (err error) {
 }
 
 func (t *parallelWindow) Next(ctx context.Context) (b Batch, err error) {
-	if !t.started {
-		t.started = true
-		t.chunk.rest, t.chunk.err = t.chunk.in.Next(ctx)
-		t.chunk.ended = t.chunk.err == nil && t.drained && isRunningWorkers(t.chunk.in) // a large input needs no local chunk
-	}
 	for {
 		if b, err = t.out.next(ctx); !errors.Is(err, io.EOF) {
 			return b, err
@@ -123,17 +110,6 @@ func (t *parallelWindow) Next(ctx context.Context) (b Batch, err error) {
 			return Batch{}, err
 		}
 	}
-}
-
-// isRunningWorkers reports whether op is a sort or window whose last batch has come from a parallel pipeline.
-func isRunningWorkers(op Operator) bool {
-	switch op := undecorated(op).(type) {
-	case sortOp:
-		return op.out.team != nil
-	case *parallelWindow:
-		return op.out.team != nil
-	}
-	return false
 }
 
 // newWindowCopy is newSortedWindow for a further chunk. The first one has reported the warnings of constants.

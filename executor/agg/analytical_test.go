@@ -98,7 +98,7 @@ func TestQuickselect(t *testing.T) {
 		}
 		rank := rng.IntN(len(items))
 		want := slices.Sorted(slices.Values(items))[rank]
-		require.Equal(t, want, quickselect(items, rank))
+		require.Equal(t, want, Quickselect(items, rank))
 	}
 }
 

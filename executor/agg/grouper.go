@@ -39,8 +39,7 @@ type Grouper struct {
 	lanes  []lane            // of the columns in formLanes, and in formNames where they share a word
 	named  bool              // see NameStrings
 	names  []*stringInterner // of the columns in formNames; nil: those of numbers
-	picks  *lateKeys         // instead of all this; nil: there are none
-	narrow *narrowKeys       // likewise
+	narrow *narrowKeys       // instead of all this; nil: there are none
 	table  table
 	index  finder  // instead of the table, after Index; nil: there is none
 	null   int32   // the number of the NULL key of formWord, -1 if there is none yet
@@ -285,9 +284,6 @@ func (g *Grouper) Len() int { return g.count }
 // Bytes is the memory held.
 func (g *Grouper) Bytes() int64 {
 	n := g.keyed().size()
-	if g.picks != nil {
-		n += g.picks.size()
-	}
 	if g.narrow != nil {
 		n += g.narrow.inner.Bytes()
 	}
@@ -302,9 +298,6 @@ func (g *Grouper) Bytes() int64 {
 
 // Keys are the first seen values of groups [from, to), one column for each key column.
 func (g *Grouper) Keys(from, to int) []arrow.Array {
-	if g.picks != nil {
-		return g.picks.values(from, to)
-	}
 	if g.narrow != nil {
 		return g.widenedKeys(from, to)
 	}
@@ -322,17 +315,12 @@ func (g *Grouper) Keys(from, to int) []arrow.Array {
 // Group returns the group numbers of the rows of cols, dense columns, in out's memory. New keys get new numbers in the
 // order of rows.
 func (g *Grouper) Group(cols []arrow.Array, rows int, out []uint32) []uint32 {
-	if c := singleCodedKey(cols); c != nil && g.picks == nil {
+	if c := singleCodedKey(cols); c != nil {
 		return g.groupByCodes(c, out)
 	}
 	if g.useNarrowKeys(cols) {
 		out = g.narrow.inner.Group(g.narrow.cols, rows, out)
 		g.count, g.fresh = g.narrow.inner.count, append(g.fresh[:0], g.narrow.inner.fresh...)
-		return out
-	}
-	if g.useLateKeys(cols) {
-		out = g.picks.group(cols, rows, out)
-		g.count = g.picks.inner.count
 		return out
 	}
 	cols = g.decodeForForm(cols)

@@ -295,7 +295,7 @@ func (s *rankSelector[T]) at(rank uint64) T {
 	if int(rank) < s.first || int(rank) >= s.first+len(s.near) {
 		s.near, s.first = narrowDown(s.items, int(rank))
 	}
-	return quickselect(s.near, int(rank)-s.first)
+	return Quickselect(s.near, int(rank)-s.first)
 }
 
 // narrowDown returns the items of some consecutive ranks that include rank, and the first of these, as Floyd and Rivest do. Two
@@ -311,7 +311,7 @@ func narrowDown[T cmp.Ordered](items []T, rank int) (near []T, first int) {
 			sample[i] = items[i*len(items)/samples]
 		}
 		at := rank * samples / len(items)
-		low, high := quickselect(sample, max(at-margin, 0)), quickselect(sample, min(at+margin, samples-1))
+		low, high := Quickselect(sample, max(at-margin, 0)), Quickselect(sample, min(at+margin, samples-1))
 		below, between := 0, 0
 		for i, v := range items {
 			if v < low {
@@ -330,9 +330,9 @@ func narrowDown[T cmp.Ordered](items []T, rank int) (near []T, first int) {
 	return items, first
 }
 
-// quickselect reorders items and returns the one of the given ascending rank. It takes linear time on average, and sorts what is
+// Quickselect reorders items and returns the one of the given ascending rank. It takes linear time on average, and sorts what is
 // left if too many pivots were poor.
-func quickselect[T cmp.Ordered](items []T, rank int) T {
+func Quickselect[T cmp.Ordered](items []T, rank int) T {
 	for tries := 2 * bits.Len(uint(len(items))); len(items) > 16 && tries > 0; tries-- {
 		a, b, c := items[0], items[len(items)/2], items[len(items)-1]
 		pivot := max(min(a, b), min(max(a, b), c))

@@ -32,7 +32,6 @@ type wordTable struct {
 	settling sync.Mutex   // held by finders that make the slots
 	rising   []uint64     // the keys by number, while there are no slots
 	near     *directTable // instead of slots, after that; nil: they do not lie near each other
-	fields   *keyFields   // maps keys to those of near; nil: they are the same
 	slots    []wordSlot
 	groups   int // that there will be, as far as that is known
 	used     int
@@ -99,22 +98,15 @@ func (t *wordTable) settle() {
 	if t.near != nil {
 		for at, id := range t.near.ids {
 			if id > 0 {
-				t.number(t.fields.unpack(t.near.low+uint64(at)), id-1)
+				t.number(t.near.low+uint64(at), id-1)
 			}
 		}
 	}
-	t.rising, t.near, t.fields = nil, nil, nil
+	t.rising, t.near = nil, nil
 }
 
 // insertNear is insert as long as keys lie near each other; ok is false if that is over.
 func (t *wordTable) insertNear(keys *batchKeys, next uint32, out []uint32, fresh []int32) (_ []int32, ok bool) {
-	if t.fields != nil {
-		packed := *keys
-		if packed.words, ok = t.fields.pack(keys.words[:keys.rows]); !ok {
-			return fresh, false
-		}
-		keys = &packed
-	}
 	if t.near == nil {
 		t.near = newDirectTable(t.rising, keys)
 		if t.near == nil {
@@ -163,30 +155,21 @@ func (t *wordTable) insert(keys *batchKeys, next int, out []uint32, fresh []int3
 // justify an array for their range.
 const directRetryKeys = 1 << 11
 
-// retryDirect replaces the slots by a directTable if the range of the keys is narrow enough, or they differ in few bits.
+// retryDirect replaces the slots by a directTable if the range of the keys is narrow enough.
 func (t *wordTable) retryDirect() {
 	t.retryAt = 4 * t.used
-	least, greatest, all, some := ^uint64(0), uint64(0), ^uint64(0), uint64(0)
+	least, greatest := ^uint64(0), uint64(0)
 	for _, s := range t.slots {
 		if s.id != 0 {
-			least, greatest, all, some = min(least, s.key), max(greatest, s.key), all&s.key, some|s.key
+			least, greatest = min(least, s.key), max(greatest, s.key)
 		}
 	}
 	near := &directTable{rows: t.used}
 	if !near.cover(least, greatest) {
-		const slotsPerWordSlot = 4 // as many as have the same size
-		slots := max(min(directMaxSlots, directSlotsPerRow*t.used), slotsPerWordSlot*len(t.slots))
-		if t.fields = newKeyFields(least, all^some, slots); t.fields == nil {
-			return
-		}
-		near.ids = make([]uint32, t.fields.slots())
+		return
 	}
 	for _, s := range t.slots {
-		switch {
-		case s.id == 0:
-		case t.fields != nil:
-			near.ids[t.fields.packOne(s.key)] = s.id
-		default:
+		if s.id != 0 {
 			near.ids[s.key-near.low] = s.id
 		}
 	}

@@ -145,9 +145,9 @@ func (r *Run) RawBytes() int64 { return r.bodies }
 // FrameBytes is the most memory that one batch of the run takes.
 func (r *Run) FrameBytes() int64 { return int64(r.maxBody) }
 
-// Remove deletes the file. Readers of it must be closed.
+// Remove deletes the file. Readers of it must be closed. It does nothing if r is nil.
 func (r *Run) Remove() error {
-	if r.name == "" {
+	if r == nil || r.name == "" {
 		return nil
 	}
 	err := r.File.Remove()

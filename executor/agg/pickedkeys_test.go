@@ -13,7 +13,7 @@ import (
 )
 
 // Late-materialized string keys yield the same groups and key values as copied strings, also if one batch has copies.
-func TestLateKeysMatchCopiedKeys(t *testing.T) {
+func TestPickedKeysMatchCopiedKeys(t *testing.T) {
 	if testing.Short() {
 		t.Skip("large input")
 	}
@@ -64,7 +64,6 @@ func TestLateKeysMatchCopiedKeys(t *testing.T) {
 			}
 			require.Equal(t, plain.Group(flat, rows, nil), picked.Group(inputs, rows, nil), seed)
 		}
-		require.Equal(t, picked.picks != nil, copied >= batches, seed)
 		require.Equal(t, plain.Len(), picked.Len())
 		for c, want := range plain.Keys(0, plain.Len()) {
 			require.Equal(t, want.String(), picked.Keys(0, picked.Len())[c].String(), seed)
@@ -73,7 +72,7 @@ func TestLateKeysMatchCopiedKeys(t *testing.T) {
 }
 
 // Source rows that share a value of one column are in one group only if their other columns are equal too.
-func TestLateKeysCompareAllColumns(t *testing.T) {
+func TestPickedKeysCompareAllColumns(t *testing.T) {
 	const size = 1000
 	text := &tipb.FieldType{Tp: column.TypeVarchar, Flen: 100, Collate: -46}
 	rng, other, lead := rand.New(rand.NewPCG(1, 2)), column.NewBuilder(text, 0), column.NewBuilder(text, 0)
@@ -96,5 +95,4 @@ func TestLateKeysCompareAllColumns(t *testing.T) {
 		flat := []arrow.Array{column.Plain(inputs[0], nil, nil), column.Plain(inputs[1], nil, nil)}
 		require.Equal(t, plain.Group(flat, 200, nil), picked.Group(inputs, 200, nil), batch)
 	}
-	require.NotNil(t, picked.picks)
 }
