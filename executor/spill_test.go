@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/spill"
 )
 
@@ -383,7 +384,19 @@ func TestBlockJoinMatchesHashJoin(t *testing.T) {
 		if d.GetIsNullAwareSemiJoin() { // tests all pairs of NULLs
 			sides[0] = slices.Concat(sides[0][:1], sides[0][13:])
 		}
-		sameSpilled(t, rapid.Int64Range(100_000, 160_000).Draw(t, "limit"), false, root, sides...)
+		if rapid.Bool().Draw(t, "serial") {
+			sameSpilled(t, rapid.Int64Range(100_000, 160_000).Draw(t, "limit"), false, root, sides...)
+			return
+		}
+		sides = [][]Batch{splitBatches(sides[0][:2]), splitBatches(sides[1][:2])}
+		want, err := rowsUnder(t, testEnv(), root, sides...)
+		require.NoError(t, err)
+		env := spilling(&spill.MemFS{}, 1<<30)
+		env.Expr.Flags |= optimization.Set{}.With(optimization.SizeThresholds).Flags
+		env.Parallel = testWorkers(rapid.IntRange(1, 64).Draw(t, "workers"))
+		got, err := rowsUnder(t, env, root, sides...)
+		require.NoError(t, err)
+		require.Equal(t, sortedText(want, false), sortedText(got, false))
 	})
 }
 
