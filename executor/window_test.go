@@ -2,6 +2,7 @@ package executor
 
 import (
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -341,4 +342,43 @@ func TestWindowTotalsWithNullKeys(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, slices.Equal(want, got), pair)
 	}
+}
+
+// Each row of a wide moving frame is read a few times, also from files.
+func TestWideFramesReadFilesFewTimes(t *testing.T) {
+	const rows = 40_000
+	for _, end := range []*tipb.WindowFrameBound{
+		{Type: tipb.WindowBoundType_Following, Unbounded: true}, {Type: tipb.WindowBoundType_Following, Offset: new(uint64(rows / 4))},
+	} {
+		frame := &tipb.WindowFrame{Type: tipb.WindowFrameType_Rows, Start: &tipb.WindowFrameBound{Type: tipb.WindowBoundType_CurrentRow}, End: end}
+		root := windowOf(leaf(0), nil, nil, frame, fn(tipb.ExprType_Count, bigint, col(4, bigint)), fn(tipb.ExprType_Min, bigint, col(4, bigint)))
+		fs, env := &readCountingFS{MemFS: new(spill.MemFS)}, testEnv()
+		env.Memory, env.Spill = NewMemory(400_000), spill.NewDir(fs, "/spill", 0)
+		got, err := rowsUnder(t, env, root, randomTable(1, rows, 10))
+		require.NoError(t, err)
+		for i, row := range got {
+			count := rows - i
+			if !end.Unbounded {
+				count = min(count, rows/4+1)
+			}
+			require.True(t, strings.HasSuffix(row, fmt.Sprintf(",%d,%d", count, i)), row)
+		}
+		require.Less(t, fs.read, 8*fs.Written())
+	}
+}
+
+// readCountingFS counts the bytes that one goroutine reads.
+type readCountingFS struct {
+	*spill.MemFS
+	read int
+}
+
+func (fs *readCountingFS) Write(p []byte) (int, error) {
+	fs.read += len(p)
+	return len(p), nil
+}
+
+func (fs *readCountingFS) Open(name string) (io.ReadCloser, error) {
+	r, err := fs.MemFS.Open(name)
+	return io.NopCloser(io.TeeReader(r, fs)), err
 }

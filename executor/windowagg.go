@@ -16,8 +16,7 @@ import (
 // frameAgg is an aggregate function over each row's frame. Frames of neighbours overlap, and an accumulator cannot take
 // rows back, so results are put together from partial states:
 //
-//   - The rows that all frames of a span have in common, if they are many, are folded into one state. A frame that begins
-//     where those before did (a running total, a whole partition) has that state extended, not made again.
+//   - The rows that all frames of a span have in common, if they are many, are folded into one state, see foldedRows.
 //   - The other rows of the frames, those at the edges, are the leaves of a tree: each node of a level is the state of
 //     treeFan nodes of the level below. A frame is the fold and O(log rows) nodes.
 //
@@ -34,11 +33,12 @@ type frameAgg struct {
 	merge  *tipb.Expr        // the function over states
 	env    *expr.Context
 	frame  *frame
-	rows   *cursor
-	fold   foldedRows
-	args   []*column.Builder
-	levels [][]arrow.Array // states by level, leaves first
-	low    int64
+	// Each cursor only moves forwards, so a spilled log is read three times at most. ahead reads the fold and the leaves after it.
+	rows, ahead, blocks *cursor
+	fold                foldedRows
+	args                []*column.Builder
+	levels              [][]arrow.Array // states by level, leaves first
+	low                 int64
 
 	runs   bool // frames only grow, see run
 	total  runningTotal
@@ -50,12 +50,6 @@ type frameAgg struct {
 
 	foldMin, leavesMax int64 // the constants of these names, unless the statement overrides them
 	usage              optimization.Usage
-}
-
-// foldedRows is the state of the rows [from, to) as one group.
-type foldedRows struct {
-	from, to int64
-	acc      agg.Accumulator // nil: no rows
 }
 
 const (
@@ -72,6 +66,7 @@ func (w *window) newFrameAgg(f *tipb.Expr, env *Env) (windowFunc, error) {
 		return nil, &expr.UnsupportedError{What: "aggregate " + f.Tp.String() + " with DISTINCT or an order over a window"}
 	}
 	a := &frameAgg{f: &plain, env: env.Expr, frame: w.frame, rows: w.log.newCursor()}
+	a.ahead, a.blocks = w.log.newCursor(), w.log.newCursor()
 	var err error
 	if a.places, a.types, err = w.eval.addAll(f.Children); err != nil {
 		return nil, err
@@ -100,6 +95,8 @@ func (a *frameAgg) newMerged() (agg.Accumulator, error) { return agg.New(a.merge
 
 func (a *frameAgg) keepFrom(next int64) int64 {
 	a.rows.forget(a.low)
+	a.ahead.forget(a.low)
+	a.blocks.forget(a.low)
 	return min(next, a.low)
 }
 
@@ -182,6 +179,14 @@ func (a *frameAgg) aggregate(ctx context.Context, out agg.Accumulator, s *span, 
 		}
 		return a.aggregate(ctx, out, s, mid+1, last)
 	}
+	if folds {
+		if err := a.mergeFold(ctx, out, &p); err != nil {
+			return err
+		}
+		if a.frame.fixedStart() {
+			a.low = p.to
+		}
+	}
 	if err := a.gatherLeaves(ctx, &p); err != nil {
 		return err
 	}
@@ -191,13 +196,7 @@ func (a *frameAgg) aggregate(ctx context.Context, out agg.Accumulator, s *span, 
 	if err := a.makeTree(&p); err != nil {
 		return err
 	}
-	if err := a.mergeTree(out, &p); err != nil || !folds {
-		return err
-	}
-	if a.frame.fixedStart() {
-		a.low = p.to
-	}
-	return a.mergeFold(ctx, out, &p)
+	return a.mergeTree(out, &p)
 }
 
 // framePart is a part of a span whose frames are made from one fold, of the rows [from, to), and one tree, whose leaves are
@@ -219,46 +218,6 @@ func (p *framePart) leaf(row int64) int {
 		return int(row - p.lo)
 	}
 	return int(p.from - p.lo + row - p.to)
-}
-
-// mergeFold brings the fold up to date and merges it into all frames.
-func (a *frameAgg) mergeFold(ctx context.Context, out agg.Accumulator, p *framePart) error {
-	if err := a.foldTo(ctx, p.from, p.to); err != nil {
-		return err
-	}
-	state, err := a.fold.acc.Partial(0, 1)
-	if err != nil {
-		return err
-	}
-	n := p.last - p.first + 1
-	groups, same := make([]uint32, n), make([]int32, n)
-	for i := range groups {
-		groups[i] = uint32(p.first + i)
-	}
-	return out.Merge(groups, gatherAll(nil, state, same))
-}
-
-// foldTo makes the fold of the rows [from, to), if it can from the one at hand.
-func (a *frameAgg) foldTo(ctx context.Context, from, to int64) (err error) {
-	a.usage.Record(optimization.IncrementalWindow)
-	f := &a.fold
-	if f.acc == nil || f.from != from || f.to > to {
-		if f.acc, err = a.newLeaves(); err != nil {
-			return err
-		}
-		f.acc.Resize(1)
-		f.from, f.to = from, from
-	}
-	return a.rows.each(ctx, f.to, to, func(b Batch, i, j int) error {
-		args, err := a.arguments(b, i, j)
-		if err != nil {
-			return err
-		}
-		if f.to += int64(j - i); a.frame.fixedStart() {
-			a.rows.forget(f.to)
-		}
-		return f.acc.Update(make([]uint32, j-i), args)
-	})
 }
 
 // arguments are those of the rows [i, j) of b. They may use memory of args.
@@ -291,7 +250,7 @@ func (a *frameAgg) gatherLeaves(ctx context.Context, p *framePart) error {
 	if err := a.rows.each(ctx, p.lo, p.from, a.gather); err != nil {
 		return err
 	}
-	return a.rows.each(ctx, p.to, p.hi, a.gather)
+	return a.ahead.each(ctx, p.to, p.hi, a.gather)
 }
 
 // makeTree fills the levels: the states of single rows, and then of treeFan of the level below each.
