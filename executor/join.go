@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -264,7 +265,9 @@ func (j *hashJoin) prepare(ctx context.Context) error {
 		return j.split.splitProbe(ctx)
 	}
 	if j.buildKept() && !j.member {
-		j.builtState = newSharedStates(j.build.size)
+		if j.builtState = newSharedStates(j.build.size); !j.kind.pairs && j.build.starts != nil {
+			j.probe.matched = &matchedRuns{j.builtState, make([]atomic.Int32, len(j.build.order))}
+		}
 	}
 	// Nothing can come of an empty build side where only matches are put out.
 	j.done = len(j.build.order) == 0 && !j.kind.mark && !j.kind.anti && !j.probeKept() && j.carried == nil
@@ -334,8 +337,8 @@ func (j *hashJoin) nextProbe(ctx context.Context) error {
 	if j.probe.walk = walkAll; j.cond != nil && !j.kind.pairs && !j.buildKept() && j.env.Expr.Enabled(optimization.RangeJoin) {
 		j.probe.walk, j.probe.long, j.probe.state = walkSample, false, j.probedState
 	}
-	if j.cond == nil && !j.kind.pairs && j.builtState != nil && !j.probeNoted() {
-		j.probe.walk, j.probe.built = walkUnmatched, j.builtState
+	if j.probe.matched != nil && (j.probe.short == nil || !j.probe.short.disjunctive) { // the candidates are a part of order
+		j.probe.walk = walkUnmatched
 	}
 	return j.index.probe(ctx)
 }

@@ -82,6 +82,7 @@ type joinSides struct {
 	left      int // number of left columns
 	buildLeft bool
 	quiet     *expr.Context // discards warnings
+	constants bool          // an argument that reads no column may stand for either side
 }
 
 func (j *hashJoin) sides() *joinSides {
@@ -145,11 +146,11 @@ func disjuncts(c *tipb.Expr) (list []*tipb.Expr) {
 // comparison converts e to a sideComparison. It returns nil unless each argument reads a different side and both can be normalized.
 func (s *joinSides) comparison(e *tipb.Expr, order int) *sideComparison {
 	args, firsts := slices.Clone(e.Children), []int{0, s.left}
-	if s.sidesOf(args[0]) == onRight {
+	if s.sidesOf(args[0]) == onRight || s.sidesOf(args[1]) == onLeft {
 		slices.Reverse(args)
 		order = -order
 	}
-	if s.sidesOf(args[0]) != onLeft || s.sidesOf(args[1]) != onRight {
+	if l, r := s.sidesOf(args[0]), s.sidesOf(args[1]); l&onRight != 0 || r&onLeft != 0 || !s.constants && (l == 0 || r == 0) {
 		return nil
 	}
 	if !s.buildLeft {

@@ -75,7 +75,9 @@ func newNullAwareIndex(j *hashJoin) *nullAwareIndex {
 	if j.operandTablesMax() == 0 || slices.ContainsFunc(slices.Concat(d.OtherConditions, d.OtherEqConditionsFromIn), expr.IsVolatile) {
 		return nil
 	}
-	list := j.sides().comparisons(d.OtherEqConditionsFromIn, true)
+	sides := j.sides()
+	sides.constants = true
+	list := sides.comparisons(d.OtherEqConditionsFromIn, true)
 	if len(list) == 0 {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"errors"
 	"io"
 	"slices"
 	"testing"
@@ -66,6 +67,28 @@ func TestNullAwareIndexBoundsCandidates(t *testing.T) {
 				require.NoError(t, j.Close())
 				require.Less(t, j.probed, 10*rows, "%d values, %s, build side %d", values, tp, build)
 			}
+		}
+	}
+}
+
+// A constant operand is indexed like a column of the other side.
+func TestNullAwareIndexTakesConstants(t *testing.T) {
+	const rows = 3000
+	for _, operand := range []*tipb.Expr{col(0, bigint), col(5, bigint), intConst(1)} {
+		for build := range int64(2) {
+			root := joinOf(tipb.JoinType_TypeLeftOuterSemiJoin, nil, nil)
+			equality := call(tipb.ScalarFuncSig_EQInt, operand, intConst(7))
+			sides := [][]Batch{randomTable(1, rows, 5000), randomTable(2, rows, 5000)}
+			root.Join.InnerIdx, root.Join.OtherEqConditionsFromIn = build, exprs(equality)
+			j, err := newHashJoin(root.Join, []Operator{NewValues(spillFields, sides[0]...), NewValues(spillFields, sides[1]...)}, testEnv())
+			require.NoError(t, err)
+			got, err := drain(t, j)
+			require.NoError(t, errors.Join(err, j.Close()))
+			require.Less(t, j.probed, 20*rows, "%v, build side %d", operand, build)
+			root.Join.OtherEqConditionsFromIn = exprs(call(tipb.ScalarFuncSig_CoalesceInt, equality))
+			want, err := rowsUnder(t, testEnv(), root, sides...)
+			require.NoError(t, err)
+			require.Equal(t, sortedText(want, false), sortedText(got, false))
 		}
 	}
 }

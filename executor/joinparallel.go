@@ -55,7 +55,7 @@ func (j *hashJoin) newMember(ctx context.Context, env *Env, in Operator, last bo
 		return nil, err
 	}
 	w.build.shared = shared // its rows have passed the conditions of their side
-	w.member, w.builtState, w.carried, w.probe.input = true, j.builtState, j.carried, in
+	w.member, w.builtState, w.carried, w.probe.input, w.probe.matched = true, j.builtState, j.carried, in, j.probe.matched
 	if last && IsLasting(in) {
 		w.output.lazy, w.output.apart = j.output.lazy, true
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v17/arrow"
 
@@ -38,7 +39,7 @@ type probeSide struct {
 	walk    walk
 	long    bool         // the sample has left out candidates
 	state   []rowState   // of the rows, for the walk after the sample
-	built   sharedStates // of the build rows, for walkUnmatched
+	matched *matchedRuns // for walkUnmatched
 	// unknown: the candidates are those that compare as unknown, of a null-aware join.
 	unknown bool
 	lists   [][]int32 // candidates of each selected row in that case
@@ -54,8 +55,7 @@ const (
 	walkAll walk = iota
 	walkSample
 	walkRest
-	// walkUnmatched is for a semi or anti join that returns build rows and has no further condition. The rows of a key then match
-	// together, so they are met only once.
+	// walkUnmatched is for a semi or anti join that returns build rows. It skips those that have matched.
 	walkUnmatched
 )
 
@@ -253,8 +253,7 @@ func (p *probeSide) candidates(i int, build *buildSide) []int32 {
 	case p.walk == walkSample && len(list) > fewCandidates:
 		p.long = true
 		return list[len(list)/2:][:1] // the least likely to be at the edge of a range
-	case p.walk == walkRest && len(list) <= fewCandidates,
-		p.walk == walkUnmatched && len(list) > 0 && p.built.of(list[len(list)-1])&rowMatched != 0:
+	case p.walk == walkRest && len(list) <= fewCandidates:
 		return nil
 	}
 	return list
@@ -290,8 +289,17 @@ func (p *probeSide) fill(build *buildSide, max int) (more bool) {
 	}
 	for ; p.at < len(p.groups); p.at++ {
 		list := p.candidates(p.at, build)
-		list = list[min(p.within, len(list)):]
 		room := max - len(p.pairs.probe)
+		if p.walk == walkUnmatched {
+			first := cap(build.order) - cap(list)
+			for end := first + len(list); p.within < len(list) && room > 0; room-- {
+				at := p.matched.skip(build.order, first+p.within, end)
+				if p.within = at - first + 1; at < end {
+					p.pairs.probe, p.pairs.build = append(p.pairs.probe, int32(p.batch.Row(p.at))), append(p.pairs.build, build.order[at])
+				}
+			}
+		}
+		list = list[min(p.within, len(list)):]
 		take := min(len(list), room)
 		p.pairs.probe = appendRepeated(p.pairs.probe, int32(p.batch.Row(p.at)), take)
 		p.pairs.build = append(p.pairs.build, list[:take]...)
@@ -302,6 +310,25 @@ func (p *probeSide) fill(build *buildSide, max int) (more bool) {
 		p.within = 0
 	}
 	return false
+}
+
+// matchedRuns is a skip list over the matched rows of joinTable.order. It is safe for concurrent use.
+//
+// Invariant: the lengths[i] rows from position i on have matched.
+type matchedRuns struct {
+	states  sharedStates
+	lengths []atomic.Int32
+}
+
+// skip returns the first position from from on whose row has not matched, or one that is at least end. It compresses its path.
+func (m *matchedRuns) skip(order []int32, from, end int) (at int) {
+	for at = from; at < end && m.states.of(order[at])&rowMatched != 0; {
+		at += max(int(m.lengths[at].Load()), 1)
+	}
+	for from+1 < at {
+		from += max(int(m.lengths[from].Swap(int32(at-from))), 1)
+	}
+	return at
 }
 
 // appendRepeated appends row n times. It writes eight at a time, into spare capacity.

@@ -119,12 +119,15 @@ func (s *rangeJoin) index(ctx context.Context, q scheduler.Query, t *joinTable) 
 	return err
 }
 
-// sortedBy returns rows sorted by normalized key, reusing items. With dropsNulls it omits the rows whose value is NULL.
-func (s *normalizedKeys) sortedBy(rows []int32, sorter *radixSorter, items []keyedRow, dropsNulls bool) []keyedRow {
+// sortedBy returns build rows sorted by normalized key, reusing items. An equality omits the rows whose value is NULL, and an
+// inequality has them at the end that its ranges do not include.
+func (c *sideComparison) sortedBy(rows []int32, sorter *radixSorter, items []keyedRow) []keyedRow {
 	items = slices.Grow(items[:0], len(rows))
 	for _, r := range rows {
-		if !dropsNulls || column.IsValid(s.valid, int(r)) {
-			items = append(items, keyedRow{s.keys[r], r})
+		if column.IsValid(c.build.valid, int(r)) {
+			items = append(items, keyedRow{c.build.keys[r], r})
+		} else if c.order != 0 {
+			items = append(items, keyedRow{uint64(min(c.order, 0)), r})
 		}
 	}
 	sorter.sort(items)
@@ -135,7 +138,7 @@ func (s *rangeJoin) indexDisjuncts(ctx context.Context, q scheduler.Query, t *jo
 	t.shortcut.keys, t.shortcut.rows = make([][]uint64, len(s.list)), make([][]int32, len(s.list))
 	return q.ForEach(ctx, len(s.list), func(_, k int) error {
 		sorter := &radixSorter{stop: &interrupt{ctx: ctx}}
-		items := s.list[k].build.sortedBy(t.order, sorter, nil, true)
+		items := s.list[k].sortedBy(t.order, sorter, nil)
 		keys, rows := make([]uint64, len(items)), make([]int32, len(items))
 		for i, it := range items {
 			keys[i], rows[i] = it.key, it.row
@@ -158,7 +161,7 @@ func (s *rangeJoin) indexRanges(ctx context.Context, q scheduler.Query, t *joinT
 		for g := keys * task / tasks; g < keys*(task+1)/tasks; g++ {
 			from, to := t.starts[g], t.starts[g+1]
 			rows := t.order[from:to]
-			items = s.list[0].build.sortedBy(rows, sorter, items, false)
+			items = s.list[0].sortedBy(rows, sorter, items)
 			for i, it := range items {
 				rows[i] = it.row
 			}

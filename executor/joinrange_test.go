@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 
@@ -129,5 +130,26 @@ func TestRangeJoinLeavesFewCandidates(t *testing.T) {
 			require.LessOrEqual(t, len(j.probe.candidates(i, j.build)), 4, name)
 		}
 		require.NoError(t, j.Close())
+	}
+}
+
+// A semi join that builds from its left side pairs each of those rows a few times, however many rows could match it.
+func TestSemiJoinSkipsMatchedBuildRows(t *testing.T) {
+	const rows = 20_000
+	for _, sig := range []tipb.ScalarFuncSig{tipb.ScalarFuncSig_LTInt, tipb.ScalarFuncSig_GEInt, tipb.ScalarFuncSig_NEInt} {
+		for _, at := range []int{0, 4} { // with NULLs; ascending
+			if sig == tipb.ScalarFuncSig_NEInt && at == 0 {
+				continue // nothing excludes the NULLs
+			}
+			d := joinOf(tipb.JoinType_TypeSemiJoin, nil, nil).Join
+			d.InnerIdx, d.OtherConditions = 0, exprs(call(sig, col(at, bigint), col(5+at, bigint)))
+			side := func(seed uint64) Operator { return NewValues(spillFields, randomTable(seed, rows, rows)...) }
+			j, err := newHashJoin(d, []Operator{side(1), side(2)}, testEnv())
+			require.NoError(t, err)
+			got, err := drain(t, j)
+			require.NoError(t, errors.Join(err, j.Close()))
+			require.Greater(t, len(got), rows*9/10)
+			require.Less(t, j.probed, 100*rows, "%s of column %d", sig, at)
+		}
 	}
 }
