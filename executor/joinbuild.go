@@ -296,12 +296,7 @@ func (b *buildSide) chooseRows(ctx context.Context, keys []arrow.Array) ([]arrow
 func hasNulls(a arrow.Array) bool { return a.NullN() > 0 }
 
 func anyNull(cols []arrow.Array, row int) bool {
-	for _, c := range cols {
-		if c.IsNull(row) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(cols, func(a arrow.Array) bool { return a.IsNull(row) })
 }
 
 // matches are the rows of key number g.

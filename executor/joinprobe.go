@@ -360,15 +360,7 @@ func (p *probeSide) fillUnique(build *buildSide, max int) {
 
 // allPaired reports whether the pairs at hand are all rows of the batch, each with one partner.
 func (p *probeSide) allPaired() bool {
-	if len(p.pairs.probe) != p.batch.Rows {
-		return false
-	}
-	for i, r := range p.pairs.probe {
-		if int(r) != i {
-			return false
-		}
-	}
-	return true
+	return p.batch.Rows <= column.BatchSize && slices.Equal(p.pairs.probe, column.Ascending(p.batch.Rows))
 }
 
 // startUnknown begins the second walk of a null-aware join with conditions: rows without a pair meet the build rows that

@@ -155,11 +155,7 @@ type morselScan struct{ *morselReader }
 func (morselScan) Lasting() bool { return false }
 
 func (s morselScan) NextRows(ctx context.Context) (Batch, error) {
-	b, err := s.op.(Scan).NextRows(ctx)
-	if !errors.Is(err, io.EOF) {
-		return b, err
-	}
-	return Batch{}, cmp.Or(s.Close(), errMorselEnd)
+	return s.endAtEOF(s.op.(Scan).NextRows(ctx))
 }
 
 func (s morselScan) Load(col int, sel []int32) error        { return s.op.(Scan).Load(col, sel) }

@@ -207,7 +207,7 @@ func (t *tieBreaker) search(k, row, from, to int) (at int, equal bool) {
 	if t.words[k] != nil {
 		word, words := t.words[k][row], t.by.words[k]
 		if k > 0 {
-			from += countBelow(words[from:to], word)
+			from += lowerBound(words[from:to], word)
 		}
 		if from == to || words[from] != word {
 			return from, false
@@ -227,14 +227,4 @@ func (t *tieBreaker) search(k, row, from, to int) (at int, equal bool) {
 		}
 	}
 	return from, false
-}
-
-// countBelow returns how many of the ascending words are less than word. Its branches do not depend on the values.
-func countBelow(words []uint64, word uint64) (at int) {
-	for n := len(words); n > 0; n /= 2 {
-		half := (n + 1) / 2
-		_, less := bits.Sub64(words[at+half-1], word, 0)
-		at += half & -int(less)
-	}
-	return at
 }

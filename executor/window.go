@@ -93,13 +93,10 @@ func newWindow(e *tipb.Executor, inputs []Operator, env *Env) (Operator, error) 
 		return newHashWindow(e.Window, inputs[0], env)
 	}
 	w, err := newSortedWindow(e.Window, inputs[0], env)
-	switch {
-	case err != nil:
-		return nil, err
-	case w.canParallelize(e.Window, env):
+	if err == nil && w.canParallelize(e.Window, env) {
 		return newParallelWindow(w, e.Window, env), nil
 	}
-	return w, nil
+	return w, err
 }
 
 func newSortedWindow(d *tipb.Window, in Operator, env *Env) (*window, error) {
@@ -205,7 +202,7 @@ func (w *window) chargeState(delta int64) error {
 	return w.set(w.bytes())
 }
 
-// output evaluates the functions on the next span. If deferring, it leaves the columns of frame aggregates nil, and copies the others.
+// output evaluates the functions on the next span. If deferring, it leaves the columns of frame aggregates nil.
 func (w *window) output(ctx context.Context, deferring bool) (Batch, *span, error) {
 	b, at, err := w.spans.at(w.next)
 	if err != nil {
@@ -219,7 +216,7 @@ func (w *window) output(ctx context.Context, deferring bool) (Batch, *span, erro
 	for _, f := range w.funcs {
 		var col arrow.Array
 		if err == nil && (!deferring || !isFrameAggregate(f)) {
-			if col, err = f.eval(ctx, s); err == nil && deferring {
+			if col, err = f.eval(ctx, s); err == nil && (deferring || w.inWorker) { // a morsel must have lasting batches
 				col = column.Compact(Batch{Cols: []arrow.Array{col}, Rows: b.Rows}).Cols[0]
 			}
 		}

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"math"
 
@@ -247,10 +248,7 @@ func (a *frameAgg) gather(b Batch, i, j int) error {
 // gatherLeaves fills args with the rows of the leaves.
 func (a *frameAgg) gatherLeaves(ctx context.Context, p *framePart) error {
 	resetAll(a.args)
-	if err := a.rows.each(ctx, p.lo, p.from, a.gather); err != nil {
-		return err
-	}
-	return a.ahead.each(ctx, p.to, p.hi, a.gather)
+	return cmp.Or(a.rows.each(ctx, p.lo, p.from, a.gather), a.ahead.each(ctx, p.to, p.hi, a.gather))
 }
 
 // makeTree fills the levels: the states of single rows, and then of treeFan of the level below each.

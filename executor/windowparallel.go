@@ -149,19 +149,8 @@ func (t *parallelWindow) morselOf(batches []Batch, bytes int64) morsel {
 			return nil, err
 		}
 		w.prepaid, w.dir, w.log.dir, w.spillIn = bytes, t.env.Spill, t.env.Spill, 0
-		return lastingWindow{w}, nil
+		return w, nil
 	}}
-}
-
-// lastingWindow copies the results of the functions. The other columns of a window's batches last anyway.
-type lastingWindow struct{ *window }
-
-func (w lastingWindow) Next(ctx context.Context) (Batch, error) {
-	b, err := w.window.Next(ctx)
-	if inputs := w.eval.inputs; err == nil {
-		b.Cols = slices.Concat(b.Cols[:inputs], column.Compact(Batch{Cols: b.Cols[inputs:], Rows: b.Rows}).Cols)
-	}
-	return b, err
 }
 
 // windowChunk returns sorted input up to a partition boundary, and then io.EOF while ended is set.

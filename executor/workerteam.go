@@ -424,8 +424,9 @@ type morselReader struct {
 func (r *morselReader) Fields() []*tipb.FieldType { return r.fields }
 func (r *morselReader) Lasting() bool             { return true }
 
-func (r *morselReader) Next(ctx context.Context) (Batch, error) {
-	b, err := r.op.Next(ctx)
+func (r *morselReader) Next(ctx context.Context) (Batch, error) { return r.endAtEOF(r.op.Next(ctx)) }
+
+func (r *morselReader) endAtEOF(b Batch, err error) (Batch, error) {
 	if !errors.Is(err, io.EOF) {
 		return b, err
 	}
