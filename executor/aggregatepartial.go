@@ -72,7 +72,7 @@ func (s *groupSink) adapt(ctx context.Context, keys []arrow.Array) error {
 		if !full {
 			return nil
 		}
-	case !s.of.saturated.Load() && (s.of.groupsMax.Load() > 0 || sampled(partitionSample) && s.startPartitioning()):
+	case !s.of.saturated.Load() && (s.of.groupsMax.Load() > 0 || sampled(partitionSample) && s.startPartitioning(keys)):
 		s.partitions = true
 	case sampled(sampleThreshold(x)) && t.count >= expectedGroups(s.rows, bypassGroups):
 		s.pass = s.passThreshold()
@@ -100,10 +100,12 @@ func (s *groupSink) reviewPartitioning() {
 	}
 }
 
-// startPartitioning does so if the table has as many groups as it would if those of the whole scan were worth partitioning.
-func (s *groupSink) startPartitioning() bool {
+// startPartitioning does so if the table has as many groups as it would if those of the whole scan were worth partitioning. That
+// would copy the strings of a join's build side for each row, which a local table hashes only once.
+func (s *groupSink) startPartitioning(keys []arrow.Array) bool {
+	isPicked := func(a arrow.Array) bool { _, ok := a.(*column.Picked); return ok }
 	progress, workers := s.plan.env.Progress, s.of.of.plan.env.workersFor(optimization.ParallelAggregation).Width()
-	if progress == nil || progress.Scanned() == 0 || workers == 1 || !s.plan.hasSimpleStates() {
+	if progress == nil || progress.Scanned() == 0 || workers == 1 || !s.plan.hasSimpleStates() || slices.ContainsFunc(keys, isPicked) {
 		return false
 	}
 	rows, groups := float64(s.total)/progress.Scanned(), s.local.table.count
