@@ -14,8 +14,8 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 )
 
-// blockJoin is a block nested-loop join of two files. It builds a hash join from as many build rows as fit in memory, probes it with
-// the whole probe file, and repeats that for the next block.
+// blockJoin is a block nested-loop join of two files. It builds a hash join from as many build rows as fit in memory, probes it
+// with the whole probe file, and repeats that for the next block.
 //
 // Each pair and each build row is in one block. A probe row that depends on its matches is returned by the last block, to which
 // carriedStates brings what it has met before.

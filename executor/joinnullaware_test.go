@@ -147,7 +147,8 @@ func TestSpilledNullAwareJoinReservesTablesThatItNeeds(t *testing.T) {
 	const rows = 20_000
 	d := joinOf(tipb.JoinType_TypeAntiSemiJoin, nil, nil).Join
 	d.InnerIdx = 1
-	d.OtherEqConditionsFromIn = slices.Repeat(exprs(call(tipb.ScalarFuncSig_EQInt, col(4, bigint), col(9, bigint))), maxIndexedOperands)
+	equality := call(tipb.ScalarFuncSig_EQInt, col(4, bigint), col(9, bigint))
+	d.OtherEqConditionsFromIn = slices.Repeat(exprs(equality), maxIndexedOperands)
 	side := func(rows int) Operator { return NewValues(spillFields, randomTable(1, rows, 100)...) }
 	j, err := newHashJoin(d, []Operator{side(rows + 1), side(rows)}, spilling(&spill.MemFS{}, 16<<20))
 	require.NoError(t, err)

@@ -218,7 +218,8 @@ func TestOrderedConcatSpills(t *testing.T) {
 // A GROUP_CONCAT that is cut returns a prefix of the whole text, and needs memory only for that.
 func TestCutConcatKeepsPrefix(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		f := fn(tipb.ExprType_GroupConcat, varchar, col(4, bigint), col(1, folded), strConst(rapid.StringMatching(",{0,2}").Draw(t, "sep")))
+		separator := strConst(rapid.StringMatching(",{0,2}").Draw(t, "separator"))
+		f := fn(tipb.ExprType_GroupConcat, varchar, col(4, bigint), col(1, folded), separator)
 		if rapid.Bool().Draw(t, "ordered") {
 			f.OrderBy = drawItems(t)
 		}
@@ -405,7 +406,8 @@ func TestJoinFullDisk(t *testing.T) {
 		RightJoinKeys: exprs(col(0, bigint))}
 	testFullDisk(t, 200_000, &tipb.Executor{Tp: tipb.ExecType_TypeJoin, Join: j}, randomTable(1, 4_000, 10_000), randomTable(2, 4_000, 10_000))
 	j.JoinType, j.LeftJoinKeys, j.RightJoinKeys = tipb.JoinType_TypeSemiJoin, nil, nil
-	testFullDisk(t, 200_000, &tipb.Executor{Tp: tipb.ExecType_TypeJoin, Join: j}, randomTable(1, 4_000, 10_000), randomTable(2, 4_000, 10_000))
+	in := randomTable(1, 4_000, 10_000)
+	testFullDisk(t, 200_000, &tipb.Executor{Tp: tipb.ExecType_TypeJoin, Join: j}, in, in)
 }
 
 // A join whose reader stops early leaves no file.

@@ -350,8 +350,10 @@ func TestWideFramesReadFilesFewTimes(t *testing.T) {
 	for _, end := range []*tipb.WindowFrameBound{
 		{Type: tipb.WindowBoundType_Following, Unbounded: true}, {Type: tipb.WindowBoundType_Following, Offset: new(uint64(rows / 4))},
 	} {
-		frame := &tipb.WindowFrame{Type: tipb.WindowFrameType_Rows, Start: &tipb.WindowFrameBound{Type: tipb.WindowBoundType_CurrentRow}, End: end}
-		root := windowOf(leaf(0), nil, nil, frame, fn(tipb.ExprType_Count, bigint, col(4, bigint)), fn(tipb.ExprType_Min, bigint, col(4, bigint)))
+		frame := &tipb.WindowFrame{Type: tipb.WindowFrameType_Rows, End: end,
+			Start: &tipb.WindowFrameBound{Type: tipb.WindowBoundType_CurrentRow}}
+		root := windowOf(leaf(0), nil, nil, frame,
+			fn(tipb.ExprType_Count, bigint, col(4, bigint)), fn(tipb.ExprType_Min, bigint, col(4, bigint)))
 		fs, env := &readCountingFS{MemFS: new(spill.MemFS)}, testEnv()
 		env.Memory, env.Spill = NewMemory(400_000), spill.NewDir(fs, "/spill", 0)
 		got, err := rowsUnder(t, env, root, randomTable(1, rows, 10))

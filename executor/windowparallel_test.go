@@ -59,12 +59,14 @@ func TestParallelFramesMatchSerial(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		frame := &tipb.WindowFrame{Type: tipb.WindowFrameType_Rows, Start: bound(t, "start"), End: bound(t, "end")}
 		if rapid.Bool().Draw(t, "peers") {
-			frame = &tipb.WindowFrame{Type: tipb.WindowFrameType_Ranges, Start: &tipb.WindowFrameBound{Type: tipb.WindowBoundType_CurrentRow}}
+			frame = &tipb.WindowFrame{Type: tipb.WindowFrameType_Ranges,
+				Start: &tipb.WindowFrameBound{Type: tipb.WindowBoundType_CurrentRow}}
 		}
 		partition, order := []*tipb.ByItem{by(false, col(0, bigint))}, []*tipb.ByItem{by(true, col(3, double))}
 		partition = partition[:rapid.IntRange(0, 1).Draw(t, "partition")]
 		funcs := exprs(fn(tipb.ExprType_Max, bigint, col(4, bigint)), distinct(fn(tipb.ExprType_Count, bigint, col(2, spillFields[2]))),
-			fn(tipb.ExprType_Rank, bigint), fn(tipb.ExprType_Lag, folded, col(1, folded)), fn(tipb.ExprType_FirstValue, bigint, col(4, bigint)))
+			fn(tipb.ExprType_Rank, bigint), fn(tipb.ExprType_Lag, folded, col(1, folded)),
+			fn(tipb.ExprType_FirstValue, bigint, col(4, bigint)))
 		funcs = funcs[:rapid.IntRange(1, len(funcs)).Draw(t, "functions")]
 		root := windowOf(sortOf(leaf(0), slices.Concat(partition, order)...), partition, order, frame, funcs...)
 		in := randomTable(rapid.Uint64().Draw(t, "seed"), 600, rapid.SampledFrom([]int{2, 200}).Draw(t, "values"))

@@ -88,7 +88,8 @@ func (p *parallelFrames) nextMorsel(ctx context.Context) (morsel, error) {
 				m.pieces, to, size = append(m.pieces, piece), piece.end, size+column.Size(piece.batch)
 			}
 		}
-		m.batches, m.spans = append(m.batches, b), append(m.spans, &span{batch: s.batch, from: slices.Clone(s.from), to: slices.Clone(s.to)})
+		m.batches = append(m.batches, b)
+		m.spans = append(m.spans, &span{batch: s.batch, from: slices.Clone(s.from), to: slices.Clone(s.to)})
 		if size += column.Size(s.batch); size > windowMorselBytes(p.env) {
 			p.start = 2 * w.next
 		}
