@@ -303,3 +303,18 @@ func FuzzDecode(f *testing.F) {
 		mustDecode(t, b.AppendTo(nil))
 	})
 }
+
+// The bounds of rows widen with the effort, so a very high one misses no row.
+func TestHighEffortMissesNoRow(t *testing.T) {
+	const dimensions = 6
+	rows := clustered(1, 1500, dimensions, 1, 20)
+	for m := range Metrics {
+		x, o := mustDecode(t, encode(t, m, dimensions, rows)), outcome{}
+		for _, v := range clustered(2, 1500, dimensions, 1, 20) {
+			q := query(m, v, 10_000)
+			q.ExhaustiveRows = len(rows)
+			o.search(t, x, rows, q, everyRow)
+		}
+		require.Equal(t, o.wanted, o.found, "metric %d", m)
+	}
+}

@@ -36,6 +36,8 @@ const (
 	// rowDeviations and centroidDeviations are the errors that bounds allow for, in standard deviations.
 	rowDeviations      = 3.5
 	centroidDeviations = 1
+	// boundEffort is the effort beyond which rowDeviations grows. Otherwise no effort would find the rows that their bounds exclude.
+	boundEffort = 200
 	// reachDeviations is the inner product with the query that is expected of a list's longest residual, in standard deviations.
 	reachDeviations = 2
 	// The first round reads firstLists for each index, and at least firstRowsPerK for each wanted row.
@@ -261,9 +263,14 @@ func (s *Search) widen() bool {
 	return true
 }
 
+// deviations returns the error that the bound of a row allows for.
+func (s *Search) deviations() float64 {
+	return rowDeviations * math.Sqrt(max(float64(s.query.Effort)/boundEffort, 1))
+}
+
 func (s *Search) readList(in *searchedIndex, list item) {
 	from, to := int(in.starts[^list.n]), int(in.starts[^list.n+1])
-	limit, deviations := min(s.kth, s.scoreOf(s.query.DistanceMax)), rowDeviations
+	limit, deviations := min(s.kth, s.scoreOf(s.query.DistanceMax)), s.deviations()
 	if limit < s.kth { // each row within DistanceMax may be needed to make up K
 		deviations = math.Inf(1)
 	}

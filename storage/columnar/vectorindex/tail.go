@@ -49,7 +49,7 @@ func (t *Tail) extend(x *Index, rows int, vector func(row int) []byte) (mean []f
 // without a code. x has been added to the search. All searches of the tail have the same metric and dimensions.
 func (s *Search) TailBounds(t *Tail, x *Index, rows int, vector func(row int) []byte) []float64 {
 	mean, c := t.extend(x, rows, vector)
-	in, deviations := &s.tail, rowDeviations
+	in, deviations := &s.tail, s.deviations()
 	if !math.IsInf(s.query.DistanceMax, 1) {
 		deviations = math.Inf(1)
 	}
