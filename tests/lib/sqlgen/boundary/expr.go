@@ -133,7 +133,11 @@ func (g *Generator) function(v value, s scope) value {
 		if v.class == date || v.class == duration || v.class == bytes {
 			constant = "NULL"
 		}
-		return pick(g, v.with("COALESCE(%s, %s)", v, same), v.with("IFNULL(%s, %s)", v, constant), v.with("NULLIF(%s, %s)", v, constant),
+		nullIf := v.with("NULLIF(%s, %s)", v, constant)
+		if v.class == date { // MySQL 8.4 returns its text, by which no RANGE can be ordered
+			nullIf = v.with("IF(%s IS NULL, NULL, %s)", nullIf, v)
+		}
+		return pick(g, v.with("COALESCE(%s, %s)", v, same), v.with("IFNULL(%s, %s)", v, constant), nullIf,
 			v.with("IF(%s, %s, %s)", g.predicate(s, 0), v, constant), v.with("%s(%s, %s)", pick(g, "LEAST", "GREATEST"), v, v),
 			v.with("CASE WHEN %s THEN %s WHEN %s THEN %s END", g.predicate(s, 1), v, g.comparison(v), same))
 	}
