@@ -318,3 +318,24 @@ func TestHighEffortMissesNoRow(t *testing.T) {
 		require.Equal(t, o.wanted, o.found, "metric %d", m)
 	}
 }
+
+// At a very high effort, the bounds of a tail's rows do not exceed their scores.
+func TestHighEffortBoundsTail(t *testing.T) {
+	const dimensions = 6
+	rows := clustered(1, 1500, dimensions, 1, 20)
+	for m := range Metrics {
+		x, tail, exceeded := mustDecode(t, encode(t, m, dimensions, rows)), new(Tail), 0
+		for _, v := range clustered(2, 100, dimensions, 1, 20) {
+			q := query(m, v, 10_000)
+			s := NewSearch(q)
+			require.True(t, s.AddIndex(x))
+			for row, bound := range s.TailBounds(tail, x, len(rows), func(row int) []byte { return rows[row] }) {
+				if bound > s.scoreOf(distance(&q, rows[row])) {
+					exceeded++
+				}
+			}
+			s.Close()
+		}
+		require.Zero(t, exceeded, "metric %d", m)
+	}
+}

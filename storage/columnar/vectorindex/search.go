@@ -36,7 +36,7 @@ const (
 	// rowDeviations and centroidDeviations are the errors that bounds allow for, in standard deviations.
 	rowDeviations      = 3.5
 	centroidDeviations = 1
-	// boundEffort is the effort beyond which rowDeviations grows. Otherwise no effort would find the rows that their bounds exclude.
+	// boundEffort is the effort above which the error bounds of rows widen; see Search.deviations.
 	boundEffort = 200
 	// reachDeviations is the inner product with the query that is expected of a list's longest residual, in standard deviations.
 	reachDeviations = 2
@@ -263,7 +263,7 @@ func (s *Search) widen() bool {
 	return true
 }
 
-// deviations returns the error that the bound of a row allows for.
+// deviations returns the error bound of a row in standard deviations. With a fixed one, no effort would reach full recall.
 func (s *Search) deviations() float64 {
 	return rowDeviations * math.Sqrt(max(float64(s.query.Effort)/boundEffort, 1))
 }
