@@ -33,7 +33,7 @@ func TestMembersDefragmentInTurn(t *testing.T) {
 		t.Skip("waits for members to join")
 	}
 	t.Parallel()
-	const members, quota, valueBytes = 3, 32 << 20, 64 << 10
+	const members, values, valueBytes = 3, 80, 1 << 20 // more than fragmentedBytes
 	var mu sync.Mutex
 	var servers []*pd.Server
 	var begun, ended []int
@@ -59,7 +59,7 @@ func TestMembersDefragmentInTurn(t *testing.T) {
 		s, err := pd.Start(t.Context(), pd.Options{
 			Dir: t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0", Join: join, Logger: slog.New(observe(member)),
 			// Long timeouts rule out elections that the test has not caused.
-			Etcd: pd.EtcdConfig{QuotaBytes: quota, ElectionTimeout: 10 * time.Second, Lease: 30 * time.Second},
+			Etcd: pd.EtcdConfig{ElectionTimeout: 10 * time.Second, Lease: 30 * time.Second},
 		})
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, s.Close()) })
@@ -69,10 +69,15 @@ func TestMembersDefragmentInTurn(t *testing.T) {
 	}
 	leader := leaderOf(t, servers)
 	kv := etcdserverpb.NewKVClient(dial(t, servers[leader]))
-	for range quota * 80 / 100 / valueBytes {
-		_, err := kv.Put(t.Context(), &etcdserverpb.PutRequest{Key: []byte("key"), Value: make([]byte, valueBytes)})
+	// etcd drops proposals while a leader steps down, so nothing may free the values before all are written.
+	var revision int64
+	for range values {
+		resp, err := kv.Put(t.Context(), &etcdserverpb.PutRequest{Key: []byte("key"), Value: make([]byte, valueBytes)})
 		require.NoError(t, err)
+		revision = resp.Header.Revision
 	}
+	_, err := kv.Compact(t.Context(), &etcdserverpb.CompactionRequest{Revision: revision})
+	require.NoError(t, err)
 	require.Eventually(t, func() bool {
 		mu.Lock()
 		defer mu.Unlock()
@@ -83,6 +88,6 @@ func TestMembersDefragmentInTurn(t *testing.T) {
 	mu.Unlock()
 	require.ElementsMatch(t, []int{0, 1, 2}, order)
 	require.Equal(t, leader, order[members-1])
-	_, err := servers[leaderOf(t, servers)].Core().AllocID(t.Context(), 10_000)
+	_, err = servers[leaderOf(t, servers)].Core().AllocID(t.Context(), 10_000)
 	require.NoError(t, err)
 }
