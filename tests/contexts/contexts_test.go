@@ -338,7 +338,7 @@ func extractParameters(text string, distance int) (_ string, args []any) {
 	return text, args
 }
 
-// overFlight is defined for values that have a scalar Arrow type, and for one result set.
+// overFlight is defined for values that have a scalar Arrow type, and for one result set. It uses another gateway.
 func overFlight(t *trial) bool {
 	t.protocol = flightProtocol
 	for i, c := range t.want.columns {
@@ -354,5 +354,5 @@ func overFlight(t *trial) bool {
 			return false
 		}
 	}
-	return !strings.HasPrefix(t.query, "CALL ") && !t.session.flightDiffers
+	return !strings.HasPrefix(t.query, "CALL ") && !t.session.flightDiffers && !dependsOnStatistics(t.query)
 }
