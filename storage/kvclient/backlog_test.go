@@ -96,9 +96,11 @@ func TestFullBacklogSlowsItsCaller(t *testing.T) {
 		require.Zero(t, time.Since(begin))
 		c.addToBacklog(1, hang)
 		require.Equal(t, releaseMax, time.Since(begin))
-		close(done)
+		time.AfterFunc(time.Hour, func() { close(done) })
+		c.addToBacklog(hugeTxn, hang)
+		require.Equal(t, releaseMax+time.Hour, time.Since(begin))
 		require.NoError(t, c.Close())
-		require.Zero(t, c.backlog.Load())
+		require.Zero(t, c.backlog.Load()+c.hugeBacklog.Load())
 	})
 }
 

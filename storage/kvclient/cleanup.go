@@ -31,21 +31,28 @@ const (
 )
 
 // addToBacklog runs a task that removes the locks on so many keys in the background. If the backlog is full, the caller runs it
-// instead, for at most releaseMax. Huge transactions are exempt: their locks must not be left to readers, and they take too long to
-// be many.
+// instead, for at most releaseMax.
+//
+// Huge transactions have a backlog of their own, so that they do not delay the others. Their tasks have no time limit, because
+// their locks must not be left to readers.
 func (c *Client) addToBacklog(keys int, task func(context.Context)) {
-	weight := int64(keys + requestWeight)
-	if keys >= hugeTxn {
-		weight = 0
+	huge := keys >= hugeTxn
+	backlog, weight := &c.backlog, int64(keys+requestWeight)
+	if huge {
+		backlog, weight = &c.hugeBacklog, backlogMax
 	}
-	if before := c.backlog.Add(weight) - weight; weight == 0 || before < int64(backlogMax*c.opts.Concurrency) {
+	if before := backlog.Add(weight) - weight; before < int64(backlogMax*c.opts.Concurrency) {
 		c.background.Go(func() {
-			defer c.backlog.Add(-weight)
+			defer backlog.Add(-weight)
 			task(c.ctx)
 		})
 		return
 	}
-	c.backlog.Add(-weight)
+	backlog.Add(-weight)
+	if huge {
+		task(c.ctx)
+		return
+	}
 	ctx, cancel := context.WithTimeout(c.ctx, c.stretch(releaseMax))
 	defer cancel()
 	task(ctx)

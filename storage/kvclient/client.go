@@ -120,10 +120,11 @@ type Client struct {
 	ingestSlots chan struct{} // has an element for each SSTable in flight
 
 	// background runs secondary commits and roll-backs of failed prewrites; Close lets it finish.
-	background sync.WaitGroup
-	backlog    atomic.Int64 // see addToBacklog
-	ctx        context.Context
-	cancel     context.CancelCauseFunc
+	background  sync.WaitGroup
+	backlog     atomic.Int64 // see addToBacklog
+	hugeBacklog atomic.Int64
+	ctx         context.Context
+	cancel      context.CancelCauseFunc
 	// heartbeats are those of transactions under way, and beats counts their goroutines; Close ends them.
 	heartbeats heartbeats
 	beats      sync.WaitGroup

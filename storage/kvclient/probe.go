@@ -17,12 +17,13 @@ func (cm *committer) probe(ctx context.Context, bo *Backoff, batches []itemBatch
 	return cm.c.sendBatches(ctx, bo, batches, cm.probeBatch)
 }
 
-// probeBatch examines only the first locks in the span of a batch. The prewrite finds any others.
+// probeBatch examines only the first locks in the span of a batch, and does not wait for a write that is in progress there, which
+// may be of other keys. The prewrite finds any locks that it misses.
 func (cm *committer) probeBatch(ctx context.Context, bo *Backoff, b itemBatch) error {
 	var span KeyRange
 	span.extend(cm.buf.entries[b.items[0]].key, cm.buf.entries[b.items[len(b.items)-1]].key)
 	for since := cm.c.opts.Now(); ; {
-		found, _, err := cm.c.scanLocks(ctx, cm.c.newBackoff(cm.blockedMax), math.MaxUint64, span)
+		found, _, err := cm.c.scanLocks(ctx, cm.c.newBackoff(0), math.MaxUint64, span)
 		locks := slices.DeleteFunc(eachHolder(found), func(l *kvrpcpb.LockInfo) bool {
 			return l.LockVersion == cm.startTS || cm.buf.get(l.Key) == nil
 		})

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
@@ -15,11 +16,16 @@ type heldStore struct {
 	*stubCluster
 	held   *kvrpcpb.LockInfo
 	writes atomic.Int64
+	// writing is set if the lock belongs to a write that is in progress, and so is only in memory.
+	writing bool
 }
 
 func (s *heldStore) Dial(context.Context, string) (Store, error) { return s, nil }
 
 func (s *heldStore) KvScanLock(context.Context, *kvrpcpb.ScanLockRequest) (*kvrpcpb.ScanLockResponse, error) {
+	if s.writing {
+		return &kvrpcpb.ScanLockResponse{Error: &kvrpcpb.KeyError{Locked: s.held}}, nil
+	}
 	return &kvrpcpb.ScanLockResponse{Locks: []*kvrpcpb.LockInfo{s.held}}, nil
 }
 
@@ -39,27 +45,38 @@ func (s *heldStore) KvBatchRollback(context.Context, *kvrpcpb.BatchRollbackReque
 	return &kvrpcpb.BatchRollbackResponse{}, nil
 }
 
-// A huge impatient transaction with a locked key fails without a prewrite or a rollback. A lock between its keys does not matter.
+// commitBesideLock commits a huge impatient transaction, which writes the even keys, while another has locked a key.
+func commitBesideLock(t *testing.T, locked int, writing bool) (*heldStore, error) {
+	held := &kvrpcpb.LockInfo{Key: stubKey(locked), PrimaryLock: stubKey(locked), LockVersion: 1}
+	s := &heldStore{stubCluster: newStub(1), held: held, writing: writing}
+	c := New(stubPlacement{s.stubCluster}, s, Options{})
+	t.Cleanup(func() { require.NoError(t, c.Close()) })
+	txn, err := c.Begin(t.Context())
+	require.NoError(t, err)
+	txn.Impatient()
+	for i := range hugeTxn {
+		require.NoError(t, txn.Set(stubKey(2*i), []byte("v")))
+	}
+	return s, txn.Commit(t.Context())
+}
+
+// A huge impatient transaction with a locked key fails without a prewrite or a rollback.
 func TestHugeImpatientCommitWritesNothingBesideLock(t *testing.T) {
-	for _, locked := range []int{100, 101} {
+	synctest.Test(t, func(t *testing.T) {
+		s, err := commitBesideLock(t, 100, false)
+		require.ErrorAs(t, err, new(*LockTimeoutError))
+		synctest.Wait()
+		require.Zero(t, s.writes.Load())
+	})
+}
+
+func TestHugeImpatientCommitDoesNotWaitForOtherKeys(t *testing.T) {
+	for _, writing := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			held := &kvrpcpb.LockInfo{Key: stubKey(locked), PrimaryLock: stubKey(locked), LockVersion: 1}
-			s := &heldStore{stubCluster: newStub(1), held: held}
-			c := New(stubPlacement{s.stubCluster}, s, Options{})
-			defer func() { require.NoError(t, c.Close()) }()
-			txn, err := c.Begin(t.Context())
+			begin := time.Now()
+			_, err := commitBesideLock(t, 101, writing)
 			require.NoError(t, err)
-			txn.Impatient()
-			for i := range hugeTxn {
-				require.NoError(t, txn.Set(stubKey(2*i), []byte("v")))
-			}
-			if err = txn.Commit(t.Context()); locked%2 == 1 {
-				require.NoError(t, err)
-				return
-			}
-			require.ErrorAs(t, err, new(*LockTimeoutError))
-			synctest.Wait()
-			require.Zero(t, s.writes.Load())
+			require.Zero(t, time.Since(begin))
 		})
 	}
 }
