@@ -102,7 +102,7 @@ func TestLockWaitersHoldNoSlot(t *testing.T) {
 // While memory is short, large statements that wait for a lock keep others from being read, but not the lock's holder.
 func TestPacketsWaitForMemory(t *testing.T) {
 	parallel(t)
-	a := newAdmissionTest(t, func(s *Server) { s.gw.Packets = admission.NewPackets(s.cfg.Memory, func() bool { return true }) })
+	a := newAdmissionTest(t, func(s *Server) { s.gw.Packets = admission.NewPackets(1, s.cfg.Memory, func() bool { return true }) })
 	padded := func(text string) string { return text + " /*" + strings.Repeat("x", 1<<20) + "*/" }
 	holder := a.connect("begin", "update big set pad = 'a' where id = 1")
 	blocked := a.start(a.connect("begin"), padded("select * from big where id = 1 for update"), infoschema.LockingState)

@@ -124,7 +124,7 @@ func newGateway(cfg Config) (*session.Gateway, error) {
 		Scheduler: cmp.Or(cfg.Scheduler, scheduler.New(scheduler.Options{})),
 		Memory:    cfg.Memory, Spill: cfg.Spill, Modules: cfg.Modules, Admission: admission.NewQueue(cfg.Memory),
 		Slots:       admission.NewSlots(runtime.GOMAXPROCS(0), overload.Measure),
-		Packets:     admission.NewPackets(cfg.Memory, overload.IsShortOfMemory),
+		Packets:     admission.NewPackets(runtime.GOMAXPROCS(0), cfg.Memory, overload.IsShortOfMemory),
 		Governor:    resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: log}),
 		Connections: connections.NewRegistry(recorder, log), Insight: recorder, Audit: cfg.Audit,
 		Peers: &peers.Cluster{Clock: cfg.Clock}, Etcd: cfg.Etcd, Cluster: cfg.Cluster, Instances: cfg.Instances,

@@ -23,7 +23,8 @@ const (
 // A packet's size gives only an estimate, and its command may be slow or blocked for any time. So its reservation has a time
 // limit. From then until the end of the command, the packet counts only while the process is short of memory.
 //
-// Huge packets have three quarters of the limit and a queue of their own, so that they do not hold up the others.
+// Huge packets have three quarters of the limit and a queue of their own, so that they do not hold up the others. That queue also
+// has a window, because far more of them fit in memory than slow stores can write in time.
 type Packets struct{ queues [2]*Queue }
 
 // packetMemory is the Memory of one queue of Packets.
@@ -44,11 +45,13 @@ func (m *packetMemory) Used() int64 {
 }
 
 // NewPackets returns the queues of a gateway whose operators share memory. isShort is overload.IsShortOfMemory, except in tests.
-func NewPackets(memory Memory, isShort func() bool) *Packets {
+func NewPackets(cores int, memory Memory, isShort func() bool) *Packets {
 	queue := func(quarters int64) *Queue {
 		return &Queue{memory: &packetMemory{of: memory, quarters: quarters, isShort: isShort}, pauseMax: packetReservationTime}
 	}
-	return &Packets{[2]*Queue{queue(1), queue(3)}}
+	small, huge := queue(1), queue(3)
+	huge.window = &window{least: cores}
+	return &Packets{[2]*Queue{small, huge}}
 }
 
 // Stats returns the current statistics.

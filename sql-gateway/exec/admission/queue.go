@@ -40,6 +40,7 @@ type Queue struct {
 	waiting  []*Ticket  // the patient ones last, and otherwise by arrival
 	arrivals uint64
 	reserved int64
+	window   *window // limits the patient statements further, or is nil
 	// unreserved counts the large statements that run without a reservation.
 	unreserved int
 	// changes counts the admissions, and the ends of unreserved attempts.
@@ -114,6 +115,9 @@ func (q *Queue) dispatch() {
 			q.scheduleRecheck()
 			return
 		}
+		if t.patient && !q.window.admits(q.stats.Admitted, q.reserved+size) {
+			return // until the end of a reservation
+		}
 		q.dequeue(t, admitted)
 		q.setUnreserved(t, false)
 		q.changes++
@@ -144,6 +148,7 @@ func (q *Queue) withdraw(t *Ticket, next state) {
 	case admitted:
 		t.stopPauseTimer()
 		q.reserved -= t.size
+		q.window.noteEnd(t.size)
 		q.stats.Admitted--
 	}
 	t.state = next

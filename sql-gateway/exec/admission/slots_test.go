@@ -30,7 +30,7 @@ func withGateway(t *testing.T, test func(*gateway)) {
 	synctest.Test(t, func(t *testing.T) {
 		g, memory := &gateway{T: t, granted: make(chan string, 1000)}, new(testMemory)
 		memory.limit.Store(64 << 20)
-		g.packets = NewPackets(memory, g.short.Load)
+		g.packets = NewPackets(3, memory, g.short.Load)
 		g.slots = NewSlots(1, func(pause time.Duration) overload.Sample {
 			time.Sleep(pause)
 			s := overload.Sample{Delay: time.Second, Elapsed: pause}
