@@ -38,6 +38,9 @@ type versionLog struct {
 	used         bool
 }
 
+// starting is versionLog.after until the floor is known.
+const starting = math.MaxUint64
+
 type loggedVersion struct {
 	start, end uint32 // in versionLog.keys
 	newest     uint64 // the greatest timestamp up to this entry
@@ -76,6 +79,17 @@ func (l *versionLog) newest() uint64 {
 		return l.floor
 	}
 	return max(l.floor, l.entries[len(l.entries)-1].newest)
+}
+
+// absorb extends a log without entries to the span of another.
+func (l *versionLog) absorb(old *versionLog) {
+	if bytes.Compare(old.lower, l.lower) < 0 {
+		l.lower = old.lower
+	}
+	if bytes.Compare(old.upper, l.upper) > 0 {
+		l.upper = old.upper
+	}
+	l.floor = max(l.floor, old.newest())
 }
 
 // halve drops the older half of the entries.
@@ -183,21 +197,33 @@ func (v *versionLogs) shrink() {
 	})
 }
 
-// add returns a new log of s that serves no view yet, or nil if s has one or there is no room.
+// add returns a new log of s that serves no view yet, or nil if s has one, there is no room, or a part of s is about to get one.
+//
+// The new log absorbs those that it overlaps, or else readers of overlapping ranges would keep evicting each other's. Its floor
+// covers all their versions, so the caller needs to scan only s.
 func (v *versionLogs) add(s span) *versionLog {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.covering(s) != nil || bytes.Compare(s.lower, s.upper) >= 0 {
 		return nil
 	}
-	v.drop(func(l *versionLog) bool {
-		return bytes.Compare(l.lower, s.upper) < 0 && bytes.Compare(s.lower, l.upper) < 0
-	})
-	if len(v.list) == versionLogsMax {
+	l := &versionLog{span: s, after: starting, used: true}
+	overlaps := func(old *versionLog) bool {
+		return bytes.Compare(old.lower, s.upper) < 0 && bytes.Compare(s.lower, old.upper) < 0
+	}
+	for _, old := range v.list[v.search(s.lower):] {
+		if !overlaps(old) {
+			break
+		}
+		if old.after == starting {
+			return nil
+		}
+		l.absorb(old)
+	}
+	if v.drop(overlaps); len(v.list) == versionLogsMax {
 		v.shrink()
 		return nil
 	}
-	l := &versionLog{span: s, after: math.MaxUint64, used: true}
 	v.list = slices.Insert(v.list, v.search(s.lower), l)
 	for _, c := range v.pending {
 		v.record(c)

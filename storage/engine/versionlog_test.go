@@ -22,6 +22,24 @@ func TestVersionLogStartsDuringCommit(t *testing.T) {
 	require.Nil(t, v.covering(high))
 }
 
+// Readers of overlapping ranges end up with one log, which serves no interval whose versions it has not logged itself.
+func TestOverlappingVersionLogsMerge(t *testing.T) {
+	var v versionLogs
+	keys := func(from, to int) span { return span{numberedKey(from), numberedKey(to)} }
+	low, high, adjacent := v.add(keys(0, 100)), v.add(keys(200, 300)), v.add(keys(300, 400))
+	low.after, adjacent.after = 0, 0
+	require.Nil(t, v.add(keys(50, 250)), "the floor of a log that is starting is unknown")
+	high.after, high.floor = 0, 5
+	c := &writeChanges{keys: [][]byte{numberedVersion(10, 7), numberedVersion(350, 9)}}
+	v.begin(c)
+	v.end(c)
+	merged := v.add(keys(50, 250))
+	require.Equal(t, []*versionLog{merged, adjacent}, v.list)
+	require.Equal(t, keys(0, 300), merged.span)
+	require.Equal(t, uint64(7), merged.floor)
+	require.Equal(t, adjacent.size(), v.bytes)
+}
+
 // Logs stay within their bound, serve no interval of which they have lost a part, and end without readers.
 func TestVersionLogsAreBounded(t *testing.T) {
 	var v versionLogs

@@ -119,8 +119,8 @@ func TestLoggedChangesMatchScan(t *testing.T) {
 			}
 			now := q.snapshot()
 			for _, snap := range []storage.Snapshot{now, older} {
-				first, from := 100*r.IntN(3), q.ts-uint64(r.IntN(16))
-				if q.compareChanges(snap, first, first+100*(1+r.IntN(2)), from, from+uint64(r.IntN(20))) {
+				first, from := 20*r.IntN(keys/20), q.ts-uint64(r.IntN(16))
+				if q.compareChanges(snap, first, first+20*(1+r.IntN(6)), from, from+uint64(r.IntN(20))) {
 					logged++
 				}
 			}
