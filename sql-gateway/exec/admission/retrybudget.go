@@ -18,10 +18,9 @@ const (
 	commandsPerLogin = 50
 	// loginRateMin is the least number of logins that a second earns. It doubles with each second in which no client times out.
 	loginRateMin = 2
-	// idleLoginRate replaces it while no command of the account is queued, as when a pool is refilled after its process was killed.
-	idleLoginRate = 200
-	// loginWait is about the longest wait of a login. Many drivers give up after ten seconds.
-	loginWait = 8 * time.Second
+	// idleLoginRate replaces it while no command of the account is queued, if all clients have left within burstTime. That is a
+	// killed process rather than a storm, and its pool is being refilled.
+	idleLoginRate, burstTime = 200, 500 * time.Millisecond
 	// A budget is refilled at refillInterval. Each refill keeps unusedShare of the unused logins.
 	refillInterval, unusedShare = 10 * time.Millisecond, 0.9
 	// calmPeriod is for how long no client must have timed out before a storm ends.
@@ -35,6 +34,8 @@ const (
 // be served within their timeout, all of them time out, whether they queue for slots or for locks. In a storm, an account's
 // connections therefore grow only in proportion to the commands that it completes. The excess clients wait in their logins, where
 // they hold nothing and cost no CPU time. A connection that ends normally passes its place on to the next login.
+//
+// The wait has no limit. A rate that bounded it would grow with the number of clients, until they all timed out again.
 //
 // Invariant: logins wait only during a storm, and one goroutine refills the budget for as long as that lasts.
 type RetryBudgets struct {
@@ -53,6 +54,7 @@ type retryBudget struct {
 
 	users    int // connections, and the goroutine that refills it
 	timeouts departures
+	since    time.Time       // the start of the storm
 	logins   float64         // that may begin now
 	waiting  []chan struct{} // oldest first; closed when the login may go on
 }
@@ -144,6 +146,7 @@ func (b *retryBudget) noteTimeout() {
 	now := time.Now()
 	if b.timeouts.add(departure{at: now}); b.timeouts.inStorm(now) && !b.inStorm.Swap(true) {
 		b.logins = stormWaiters // all clients may have timed out at once, and none would be left to earn logins
+		b.since = now
 		b.commands.Store(0)
 		b.users++
 		go b.keepRefilling(now)
@@ -171,8 +174,8 @@ func (b *retryBudget) refill(now time.Time, period time.Duration) bool {
 	if len(b.waiting) == 0 {
 		b.logins *= unusedShare
 	}
-	rate := max(loginRateMin*math.Exp2(min(calm.Seconds(), 30)), float64(len(b.waiting))/loginWait.Seconds())
-	if b.queued.Load() == 0 {
+	rate := loginRateMin * math.Exp2(min(calm.Seconds(), 30))
+	if b.queued.Load() == 0 && b.timeouts[0].at.Sub(b.since) < burstTime {
 		rate = max(rate, idleLoginRate)
 	}
 	b.logins += max(rate*period.Seconds(), float64(b.commands.Swap(0))/commandsPerLogin)

@@ -128,13 +128,25 @@ func TestIdleAccountLogsInQuickly(t *testing.T) {
 	})
 }
 
+// A pause between the waves of a storm does not admit all its clients.
+func TestIdleAccountLogsInSlowlyAfterSecondWave(t *testing.T) {
+	withBudgets(t, func(b *budgetTest) {
+		first := b.beginStorm()
+		time.Sleep(burstTime)
+		timeOut(&first[stormWaiters-1].Connection)
+		b.logins(100, "app")
+		time.Sleep(time.Second)
+		require.InDelta(b, 1.5*loginRateMin, len(b.admitted()), 1)
+	})
+}
+
 // Without further timeouts the budget grows, even if a command stays queued.
 func TestStormEnds(t *testing.T) {
 	withBudgets(t, func(b *budgetTest) {
 		b.beginStorm()
 		b.logins(100, "app")
 		time.Sleep(time.Second)
-		require.InDelta(b, 100/loginWait.Seconds(), len(b.admitted()), 2)
+		require.InDelta(b, 1.5*loginRateMin, len(b.admitted()), 1)
 		time.Sleep(5 * time.Second)
 		require.Zero(b, b.budgets.Stats().Waiting)
 		b.admitted()
@@ -145,8 +157,14 @@ func TestStormEnds(t *testing.T) {
 
 // Clients queue for one lock, and time out after a second. Twice as many as it can serve in that time would all time out.
 func TestBudgetKeepsGoodputInStorm(t *testing.T) {
+	for _, clients := range []int{200, 2000} {
+		testGoodputInStorm(t, clients)
+	}
+}
+
+func testGoodputInStorm(t *testing.T, clients int) {
 	withBudgets(t, func(b *budgetTest) {
-		const clients, service, period = 200, 10 * time.Millisecond, 30 * time.Second
+		const service, period = 10 * time.Millisecond, 30 * time.Second
 		running, stop := context.WithTimeout(b.Context(), period)
 		defer stop()
 		lock := make(chan struct{}, 1)
@@ -161,16 +179,13 @@ func TestBudgetKeepsGoodputInStorm(t *testing.T) {
 			}
 			return ctx.Err() == nil
 		}
-		var commits, slowLogins atomic.Int64
+		var commits atomic.Int64
 		var all sync.WaitGroup
 		for range clients {
 			all.Go(func() {
-				for c, begin := new(Connection), time.Now(); running.Err() == nil; begin = time.Now() {
+				for c := new(Connection); running.Err() == nil; {
 					if b.await(running, c, "app") != nil {
 						return
-					}
-					if time.Since(begin) > loginWait*5/4 {
-						slowLogins.Add(1)
 					}
 					for c.NoteQueued(); update(); c.NoteQueued() {
 						commits.Add(1)
@@ -183,7 +198,6 @@ func TestBudgetKeepsGoodputInStorm(t *testing.T) {
 		all.Wait()
 		synctest.Wait()
 		require.Greater(b, float64(commits.Load()), 0.8*float64(period/service))
-		require.Zero(b, slowLogins.Load())
 	})
 }
 
