@@ -7,17 +7,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The factor ignores single pauses, follows repeated delays at once up to its bound, and then falls step by step.
+// The factor follows a single delay only while that is recent. After repeated delays it falls step by step.
 func TestEstimator(t *testing.T) {
 	var e estimator
-	after := func(n int, delay time.Duration) int {
+	after := func(n int, delay time.Duration) (factor int) {
 		for range n {
-			e.add(delay)
+			factor = 1 << e.add(delay)
 		}
-		return 1 << e.shift
+		return factor
 	}
 	require.Equal(t, 1, after(window, delayUnit))
-	require.Equal(t, 1, after(outliers, time.Hour))
+	require.Equal(t, FactorMax, after(outliers, time.Hour))
+	require.Equal(t, FactorMax, after(recentSamples-1, 0))
+	require.Equal(t, 1, after(1, 0))
 	require.Equal(t, 1, after(window, 0))
 	require.Equal(t, 4, after(outliers+1, 3*delayUnit))
 	require.Equal(t, FactorMax, after(outliers+1, time.Hour))
@@ -25,6 +27,16 @@ func TestEstimator(t *testing.T) {
 	for _, want := range []int{4, 2, 1, 1} {
 		require.Equal(t, want, after(calmSamples, 0))
 	}
+}
+
+// A sample counts as soon as it is overdue: it may finish only after a timeout has expired.
+func TestOverdueSample(t *testing.T) {
+	defer due.Store(0)
+	due.Store(int64(time.Since(started) + time.Hour))
+	require.Equal(t, time.Second, Stretch(time.Second))
+	due.Store(int64(time.Since(started) - time.Hour))
+	require.Equal(t, FactorMax*time.Second, Stretch(time.Second))
+	require.False(t, Sustained())
 }
 
 // The usual delay follows lasting load and bursts, but not repeated pauses.

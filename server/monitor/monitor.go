@@ -100,5 +100,5 @@ func (w *processWatch) poll() {
 		h.EventEnded(history.Fault, elapsed, "The process did not run for %s: it or its machine was paused.",
 			elapsed.Round(time.Second))
 	}
-	w.starved.set(h, history.Pressure, overload.Factor() > 1, "The process lacks CPU time.", "The process has enough CPU time again.")
+	w.starved.set(h, history.Pressure, overload.Sustained(), "The process lacks CPU time.", "The process has enough CPU time again.")
 }
