@@ -442,7 +442,7 @@ func (p *peer) tick() {
 	if p.isLeader && p.tickIdle() {
 		return
 	}
-	p.rn.Tick()
+	p.tickRaft()
 	p.tickReads()
 	if !p.isLeader {
 		p.proposals.tickOrphans(4 * p.store.cfg.ElectionTicks)

@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/pingcap/kvproto/pkg/raft_serverpb"
 
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/raftstore/raftsim"
 	"github.com/scree-db/scree/storage"
@@ -143,6 +144,35 @@ func TestCommonDegradationEvictsNoStore(t *testing.T) {
 			}
 			for range 12 {
 				err = errors.Join(err, expectCommits(c, w, 1, 0, 1), expectSlow(c, nil))
+			}
+			return err
+		})
+	}
+}
+
+// Followers with enough CPU time keep a leader that lacks it, although its heartbeats are late by up to 300 ms.
+func TestOverloadedLeaderStays(t *testing.T) {
+	cfg := raftstore.Config{TickInterval: 100 * time.Millisecond, HousekeepInterval: time.Second, HibernateAfter: time.Hour}
+	for seed := range repetitions(3) {
+		simulateWith(t, seed, cfg, func(c *raftsim.Cluster, w *raftsim.World) error {
+			err := pass(w, 5*time.Second)
+			leader, preVotes := leaderOf(c), 0
+			leader.Overload(overload.FactorMax)
+			c.DropMessages(func(m *raft_serverpb.RaftMessage) bool {
+				if m.GetMessage().GetMsgType() == eraftpb.MessageType_MsgRequestPreVote {
+					preVotes++
+				}
+				return false
+			})
+			c.EvictionPaused = true
+			for range 10 {
+				leader.Degrade(raftsim.Degradation{Latency: 300 * time.Millisecond})
+				err = errors.Join(err, pass(w, 2*time.Second))
+				leader.Degrade(raftsim.Degradation{})
+				err = errors.Join(err, pass(w, 2*time.Second))
+			}
+			if preVotes > 0 || leaderOf(c) != leader {
+				err = errors.Join(err, fmt.Errorf("the followers have sent %d pre-votes", preVotes))
 			}
 			return err
 		})

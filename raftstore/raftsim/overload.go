@@ -10,6 +10,9 @@ import (
 // Slowdown returns the overload factor of the machine. Its store stretches timeouts by it, and its steps take that much longer.
 func (m *Machine) Slowdown() int { return m.slowdown }
 
+// Overload sets the overload factor of the machine.
+func (m *Machine) Overload(factor int) { m.slowdown = factor }
+
 // anySlowdown draws one of the values of overload.Factor.
 func (c *Cluster) anySlowdown() int { return 1 << c.w.rng.IntN(bits.Len(overload.FactorMax)) }
 
