@@ -2,14 +2,20 @@ package session_test
 
 import (
 	"database/sql"
+	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
 
+	driver "github.com/go-sql-driver/mysql"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/sqlclient"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // rangeClients returns a client with range locks at each gateway.
@@ -160,4 +166,70 @@ func TestRangeDeadlockIsRecorded(t *testing.T) {
 	require.Len(t, lines(t, c[0].Conn, "select key_info from information_schema.deadlocks"), 2)
 	do(t, c[0].Conn, "rollback")
 	do(t, c[1].Conn, "rollback")
+}
+
+// Statements that insert into the range that they read queue for it. Each would otherwise share it, and wait for the other.
+func TestInsertsIntoTheirSourceQueue(t *testing.T) {
+	parallel(t)
+	c := rangeClients(t, "sources", serverOf(t), serverOf(t), serverOf(t))
+	const next = "insert into t select max(id) + 1 from t"
+	do(t, c[0].Conn, "create table t (id int primary key)", "insert into t values (1)", "begin", "select * from t for share")
+	done := make(chan error, 2)
+	for i, waiter := range c[1:] {
+		do(t, waiter.Conn, "begin")
+		go func() { done <- sqlclient.Exec(t.Context(), waiter.Conn, next, "commit") }()
+		awaitLines(t, c[0].Conn, "select count(distinct trx_id) n from information_schema.data_lock_waits having n > ?", i)
+	}
+	do(t, c[0].Conn, "commit")
+	require.NoError(t, errors.Join(<-done, <-done))
+	require.Equal(t, []string{"1", "2", "3"}, lines(t, c[0].Conn, "select id from t order by id"))
+}
+
+// Under READ COMMITTED, a search in a trigger or function first takes the locks of the statement around it. That statement runs
+// again if they show a change.
+func TestNestedSearchHidesNoConflict(t *testing.T) {
+	parallel(t)
+	c := rangeClients(t, "nested", serverOf(t), serverOf(t))
+	do(t, c[0].Conn, "create table t (id int primary key)", "insert into t values (1), (5), (9)", "create table u (v int, key (v))",
+		"create table child (id int, foreign key (id) references t (id))",
+		"create trigger g after insert on child for each row delete from u where v < 0",
+		"create function f(n int) returns int modifies sql data begin delete from u where v < 0; return n; end")
+	do(t, c[1].Conn, "set session transaction isolation level read committed")
+	during := func(change, statement string) error {
+		do(t, c[0].Conn, "begin", change)
+		do(t, c[1].Conn, "begin", "insert into u values (1)")
+		defer do(t, c[1].Conn, "rollback")
+		done := c[1].start(t, statement)
+		awaitLines(t, c[0].Conn, "select 1 from information_schema.data_lock_waits")
+		do(t, c[0].Conn, "commit")
+		return <-done
+	}
+	assert.NoError(t, during("insert into t values (7)", "set @sum = f((select sum(id) from t))"))
+	assert.Equal(t, []string{"22"}, lines(t, c[1].Conn, "select @sum"))
+	requireCode(t, mysql.ErrNoReferencedRow2, during("delete from t where id = 5", "insert into child values (5)"))
+}
+
+// A load does not skip a duplicate that another transaction is deleting.
+func TestLoadWaitsForItsDuplicates(t *testing.T) {
+	parallel(t)
+	c := rangeClients(t, "duplicates", serverOf(t), serverOf(t))
+	driver.RegisterReaderHandler(t.Name(), func() io.Reader { return strings.NewReader("1\n2\n") })
+	load := "load data local infile 'Reader::" + t.Name() + "' into table t"
+	do(t, c[0].Conn, "create table t (id int primary key)", "insert into t values (1)", "begin", "delete from t where id = 1")
+	do(t, c[1].Conn, "set innodb_lock_wait_timeout = 1")
+	requireCode(t, mysql.ErrLockWaitTimeout, tryExec(t, c[1].Conn, load))
+	do(t, c[0].Conn, "rollback")
+	require.Equal(t, []string{"1"}, lines(t, c[1].Conn, "select id from t"))
+}
+
+// An optimistic COMMIT that needs several requests soon gives way to a lock, whose holder may wait for those of the other requests.
+func TestOptimisticCommitYields(t *testing.T) {
+	parallel(t)
+	c := clientsIn(t, "yields", serverOf(t), serverOf(t))
+	do(t, c[0].Conn, "create table t (id int primary key, v mediumtext)", "insert into t values (1, '')", "split table t by (2)",
+		"begin pessimistic", "select * from t where id = 1 for update")
+	do(t, c[1].Conn, "begin optimistic", "update t set v = 'x' where id = 1",
+		"insert into t values (2, repeat('x', 1 << 20)), (3, repeat('x', 1 << 20))")
+	requireCode(t, sqlerr.CodeWriteConflict, tryExec(t, c[1].Conn, "commit"))
+	do(t, c[0].Conn, "rollback")
 }
