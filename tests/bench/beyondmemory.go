@@ -37,29 +37,13 @@ func measureBeyondMemory(ctx context.Context, o *options, w io.Writer, dir strin
 		peer.args = append(peer.args, fmt.Sprintf("--innodb-buffer-pool-size=%dM", o.beyond.memoryMiB), "--innodb-log-file-size=512M")
 		runs = append(runs, &beyondRun{server: peer, dir: peerDir})
 	}
-	head := []string{fmt.Sprintf("%d × %d rows in %d MiB", sparseTableCount, o.beyond.rows, o.beyond.memoryMiB)}
 	for _, r := range runs {
 		if err := r.run(ctx, o.beyond.rows); err != nil {
 			return fmt.Errorf("%s: %w", r.name(), err)
 		}
-		head = append(head, r.name())
 	}
-	if len(runs) > 1 {
-		head = append(head, "ratio")
-	}
-	var t table
-	t.head(head...)
-	for i, f := range runs[0].figures {
-		cells := []string{f.name}
-		for _, r := range runs {
-			cells = append(cells, r.figures[i].String())
-		}
-		if len(runs) > 1 {
-			cells = append(cells, f.ratio(runs[1].figures[i]))
-		}
-		t.line(cells...)
-	}
-	_, err = io.WriteString(w, t.String())
+	title := fmt.Sprintf("%d × %d rows in %d MiB", sparseTableCount, o.beyond.rows, o.beyond.memoryMiB)
+	_, err = io.WriteString(w, beyondCostsTable(title, runs)+"\n"+beyondSizesTable(runs))
 	return err
 }
 
@@ -69,38 +53,55 @@ type beyondRun struct {
 	dir     string
 	metrics string // URL; empty for MariaDB
 	db      *sql.DB
-	figures []beyondFigure
+	costs   []beyondCosts
+	sizes   []beyondSize
 }
 
-// beyondFigure is a line of the table for one server.
-type beyondFigure struct {
-	name     string
-	decimals int
-	values   []float64 // none if the server has no such figure
+// beyondCosts is what one operation of a stage costs. depth and stalls are those of the whole stage.
+type beyondCosts struct {
+	name                                          string
+	cpuMicros, readKiB, writtenKiB, depth, stalls float64
 }
 
-func (f beyondFigure) String() string {
-	parts := make([]string, len(f.values))
-	for i, v := range f.values {
-		parts[i] = fixed(v, f.decimals)
+type beyondSize struct {
+	name  string
+	bytes int64
+}
+
+// beyondCostsTable has the costs of the first run, which is Scree's, beside those of the others.
+func beyondCostsTable(title string, runs []*beyondRun) string {
+	var t table
+	head := []string{title, "CPU, µs", "read, KiB", "written, KiB", "tables to search", "write stalls"}
+	for _, peer := range runs[1:] {
+		head = append(head, "CPU to "+peer.name(), peer.name()+" reads, KiB", "writes, KiB")
 	}
-	return strings.Join(parts, "; ")
-}
-
-// ratio divides the values by those of the peer, up to the first that the peer lacks or that is about 0.
-func (f beyondFigure) ratio(peer beyondFigure) string {
-	const least = 0.05
-	ratios := beyondFigure{decimals: 2}
-	for i := 0; i < len(peer.values) && peer.values[i] >= least; i++ {
-		ratios.values = append(ratios.values, f.values[i]/peer.values[i])
+	t.head(head...)
+	for i, c := range runs[0].costs {
+		cells := []string{c.name, fixed(c.cpuMicros, 0), fixed(c.readKiB, 1), fixed(c.writtenKiB, 1), fixed(c.depth, 0), fixed(c.stalls, 0)}
+		for _, peer := range runs[1:] {
+			other := peer.costs[i]
+			cells = append(cells, fixed(c.cpuMicros/other.cpuMicros, 2), fixed(other.readKiB, 1), fixed(other.writtenKiB, 1))
+		}
+		t.line(cells...)
 	}
-	return ratios.String()
+	return t.String()
 }
 
-func (r *beyondRun) note(name string, decimals int, values ...float64) {
-	f := beyondFigure{name, decimals, values}
-	log.Printf("%s: %s: %s", r.name(), name, f)
-	r.figures = append(r.figures, f)
+func beyondSizesTable(runs []*beyondRun) string {
+	var t table
+	head := []string{"MiB"}
+	for _, r := range runs {
+		head = append(head, r.name())
+	}
+	t.head(head...)
+	for i, own := range runs[0].sizes {
+		cells := []string{own.name}
+		for _, r := range runs {
+			cells = append(cells, fmt.Sprint(r.sizes[i].bytes>>20))
+		}
+		t.line(cells...)
+	}
+	return t.String()
 }
 
 func (r *beyondRun) run(ctx context.Context, rows int) (err error) {
@@ -141,7 +142,7 @@ func (r *beyondRun) run(ctx context.Context, rows int) (err error) {
 		}
 	}
 	peak, err := peakMemory(r.pid())
-	r.note("peak memory, MiB", 0, float64(peak>>20))
+	r.sizes = append(r.sizes, beyondSize{"peak memory", peak})
 	return err
 }
 
@@ -163,13 +164,13 @@ func (r *beyondRun) stage(ctx context.Context, name string, n int, work func() e
 		return err
 	}
 	kib := func(bytes float64) float64 { return bytes / 1024 / float64(n) }
-	r.note(name+": µs of CPU", 0, float64((after.cpu-before.cpu).Microseconds())/float64(n))
-	r.note(name+": KiB read; written", 1, kib(after.read-before.read), kib(after.written-before.written))
-	var engine []float64
-	if r.metrics != "" {
-		engine = []float64{busy.depth, after.stalls - before.stalls}
+	costs := beyondCosts{
+		name: name, cpuMicros: float64((after.cpu - before.cpu).Microseconds()) / float64(n),
+		readKiB: kib(after.read - before.read), writtenKiB: kib(after.written - before.written),
+		depth: busy.depth, stalls: after.stalls - before.stalls,
 	}
-	r.note(name+": tables to search; write stalls", 0, engine...)
+	log.Printf("%s: %+v", r.name(), costs)
+	r.costs = append(r.costs, costs)
 	return nil
 }
 
@@ -248,6 +249,6 @@ func (r *beyondRun) noteSpace(when string) error {
 		}
 		return u.addFile(path, entry, err)
 	})
-	r.note("MiB on disk "+when+"; of that, columnar", 0, float64(u.disk>>20), float64(u.columnar>>20))
+	r.sizes = append(r.sizes, beyondSize{"disk " + when, u.disk}, beyondSize{"of that, columnar", u.columnar})
 	return err
 }

@@ -53,13 +53,13 @@ func measureBulk(ctx context.Context, o *options, w io.Writer, dir string) error
 		servers = append(servers, peer)
 	}
 	all := make([][]bulkFigure, len(servers))
-	head, rule := fmt.Sprintf("| %d rows: seconds (CPU seconds) |", o.bulkRows), "| --- |"
+	head, rule := fmt.Sprintf("| %d rows |", o.bulkRows), "| --- |"
 	for i, s := range servers {
 		log.Printf("%s: large transactions", s.name())
 		if all[i], err = runBulk(ctx, s, o.bulkRows); err != nil {
 			return fmt.Errorf("%s: %w", s.name(), err)
 		}
-		head, rule = head+" "+s.name()+" |", rule+" ---: |"
+		head, rule = head+" "+s.name()+", s | CPU, s |", rule+" ---: | ---: |"
 	}
 	table := head + "\n" + rule + "\n"
 	for n, step := range bulkSteps {
@@ -68,7 +68,7 @@ func measureBulk(ctx context.Context, o *options, w io.Writer, dir string) error
 			if got, want := figures[n].result, all[0][n].result; got != want {
 				return fmt.Errorf("%s: %s returns %q, and %s %q", step.text, servers[i].name(), got, servers[0].name(), want)
 			}
-			table += fmt.Sprintf(" %.2f (%.2f) |", figures[n].elapsed.Seconds(), figures[n].cpu.Seconds())
+			table += fmt.Sprintf(" %.2f | %.2f |", figures[n].elapsed.Seconds(), figures[n].cpu.Seconds())
 		}
 		table += "\n"
 	}
