@@ -62,11 +62,14 @@ func (w *workload) modifyColumn(t *table) {
 	if old.large && strings.HasPrefix(c.sql, "TINYTEXT") {
 		return // servers cut off long values in different ways, and the cluster stops
 	}
+	if w.mariaDB && old.untrimmed && strings.HasPrefix(c.sql, "CHAR") {
+		return // MariaDB rejects a dependency on CHAR's padding
+	}
 	change := "CHANGE COLUMN " + old.name + " " + c.definition() + w.place(t)
 	if f == floats { // in place, MySQL and MariaDB keep the digits that the new type lacks, and the cluster stops
 		change += ", ALGORITHM = COPY"
 	}
-	if c.refers, c.computed = old.refers, old.computed; w.alter(t, change) {
+	if c.refers, c.computed, c.untrimmed = old.refers, old.computed, old.untrimmed; w.alter(t, change) {
 		*old = *c
 	}
 }

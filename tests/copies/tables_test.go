@@ -15,6 +15,7 @@ type column struct {
 	generated, indexed bool
 	refers             bool     // the column of a foreign key
 	computed           bool     // a stored generated column reads it
+	untrimmed          bool     // a generated column reads it without RTRIM
 	zoned              bool     // a stored generated column that depends on the zone of the session that writes it
 	used               []string // values that were written, for conditions and duplicates
 }
@@ -76,6 +77,7 @@ func (w *workload) newGenerated(base *column) *column {
 	}
 	t.value = func() string { return "NULL" }
 	base.computed = base.computed || storage == "STORED"
+	base.untrimmed = base.untrimmed || !strings.Contains(expr, "RTRIM")
 	return &column{columnType: t, name: w.newName("g"), generated: true, zoned: zoned, options: " AS (" + expr + ") " + storage}
 }
 
