@@ -10,12 +10,15 @@ import (
 	"syscall"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/cluster/liveness"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
+	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -76,7 +79,7 @@ func Interrupted(ctx context.Context, err error) *mysql.SQLError {
 	}
 	cause := context.Cause(ctx)
 	waited := errors.As(err, new(*kvclient.LockTimeoutError)) // an autocommit statement would have been run again
-	if !waited && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, cause) {
+	if !waited && !isCancellation(err) && !errors.Is(err, cause) {
 		return nil
 	}
 	runaway := new(resourcegroup.RunawayError)
@@ -90,6 +93,13 @@ func Interrupted(ctx context.Context, err error) *mysql.SQLError {
 	default:
 		return mysql.NewErr(mysql.ErrQueryInterrupted)
 	}
+}
+
+// isCancellation reports whether err is that of an ended context. gRPC returns it as a status.
+func isCancellation(err error) bool {
+	code := status.Code(err)
+	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) ||
+		(code == codes.Canceled || code == codes.DeadlineExceeded) && !kvutil.IsUndetermined(err)
 }
 
 func storageError(err error) *mysql.SQLError {

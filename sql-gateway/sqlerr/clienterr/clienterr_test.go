@@ -9,7 +9,9 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc/status"
 
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -30,4 +32,14 @@ func TestDiskFullError(t *testing.T) {
 func TestMessagesNameVariables(t *testing.T) {
 	require.ErrorContains(t, mysql.NewErr(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin), "@@session.sql_log_bin inside")
 	require.ErrorContains(t, mysql.NewErr(mysql.ErrMaxPreparedStmtCountReached, 1), "max_prepared_stmt_count")
+}
+
+// A request that ends with its statement has the error of the statement's cause, unless it may have committed.
+func TestCanceledRequest(t *testing.T) {
+	ctx, cancel := context.WithCancelCause(t.Context())
+	cancel(sqlerr.ErrShutdown)
+	err := fmt.Errorf("split: %w", status.FromContextError(ctx.Err()).Err())
+	require.EqualValues(t, mysql.ErrServerShutdown, Of(ctx, err).Code)
+	require.Nil(t, Interrupted(ctx, &kvclient.UndeterminedError{Cause: err}))
+	require.Nil(t, Interrupted(t.Context(), err))
 }
