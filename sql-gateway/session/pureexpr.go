@@ -106,7 +106,7 @@ func compileOverArguments(c *bind.Context, node ast.ExprNode, args []interpreter
 	var k argumentExpr
 	fields := make([]logical.Field, len(args))
 	for i, v := range args {
-		fields[i] = logical.Field{Name: program.ArgumentName(i), Type: v.Type}
+		fields[i] = logical.Field{Name: program.ArgumentName(i), Type: v.Type, Variable: true}
 		k.types, k.builders = append(k.types, v.Type), append(k.builders, column.NewBuilder(v.Type, 1))
 	}
 	e, err := bind.BuildScalar(c, node, fields, nil)

@@ -16,8 +16,9 @@ var (
 	_ = collations.row("collation of `CONVERT(s USING utf8mb4)` and `_utf8mb4'a'`", "the connection's", "the default")
 	_ = collations.row("collation of `USER()`, `UUID()` and system variables", "the connection's", "`utf8mb3_general_ci`")
 
-	CollatesVariables  = collations.row("collation of a new routine's `CHARACTER SET` variable", "binary", "MySQL's default")
-	CollatesCopies     = collations.row("collation of a new column that copies text of a system table", "the source's", "the default")
+	CollatesVariables = collations.row("collation of a new routine's `CHARACTER SET` variable", "binary", "MySQL's default")
+	CollatesCopies    = collations.row("collation of a new column that copies text of a system table", "the source's",
+		"the default, unless the source's is binary")
 	CollatesConditions = collations.row("text of `SIGNAL` and `GET DIAGNOSTICS`", "has the connection's collation", "`utf8mb3`")
 	KeepsFileCharset   = collations.row("character set of a variable of `LOAD DATA ... CHARACTER SET`", "`utf8mb4`", "the file's")
 	FoldsAccents       = collations.row("`@é` and `@e`", "two variables", "one variable")

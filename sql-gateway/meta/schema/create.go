@@ -179,7 +179,7 @@ func (b *tableBuilder) column(def *ast.ColumnDef) (*Column, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := b.recodeElements(name, typ); err != nil {
+	if err := b.recodeElements(name, typ, ft.GetElemIsBinaryLit); err != nil {
 		return nil, err
 	}
 	col := &Column{Name: name, Type: typ}

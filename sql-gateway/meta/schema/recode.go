@@ -37,13 +37,17 @@ func (b *tableBuilder) recode(text string, node ast.ExprNode, ft *tipb.FieldType
 	return string(out), ok
 }
 
-// recodeElements decodes the elements of an ENUM or SET in its character set, unless all are UTF-8.
-func (b *tableBuilder) recodeElements(name string, ft *tipb.FieldType) error {
-	if !b.session.Recodes || !slices.ContainsFunc(ft.Elems, func(s string) bool { return !utf8.ValidString(s) }) {
+// recodeElements decodes elements of an ENUM or SET in its character set: hexadecimal and bit literals, or all if one is not UTF-8.
+func (b *tableBuilder) recodeElements(name string, ft *tipb.FieldType, isBinaryLiteral func(element int) bool) error {
+	if !b.session.Recodes || len(ft.Elems) == 0 {
 		return nil
 	}
+	allRaw := slices.ContainsFunc(ft.Elems, func(s string) bool { return !utf8.ValidString(s) })
 	ft.Elems = slices.Clone(ft.Elems)
 	for i, element := range ft.Elems {
+		if !allRaw && !isBinaryLiteral(i) {
+			continue
+		}
 		text, ok := charset.Find(ft.Charset).AppendDecoded(nil, []byte(element))
 		if !ok {
 			return NewError(mysql.ErrInvalidCharacterString, ft.Charset, text)

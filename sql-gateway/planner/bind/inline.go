@@ -87,7 +87,7 @@ func bindBody(full string, p *program.Program, vars *bodyVars, x expr.Context) (
 	}
 	fields := make([]logical.Field, len(p.Formula.Reads))
 	for i, at := range p.Formula.Reads {
-		fields[i] = logical.Field{Name: program.ArgumentName(i), Type: p.Params[at.Index].Type}
+		fields[i] = logical.Field{Name: program.ArgumentName(i), Type: p.Params[at.Index].Type, Variable: true}
 	}
 	x.Warnings = &expr.Warnings{}
 	ctx := &Context{Vars: vars, Expr: &x, InlinesOnly: true}

@@ -58,7 +58,7 @@ func rowClause(b *builder, columns []logical.Field, values map[string]int) (*cla
 	cols := make([]*scalar.Column, len(columns))
 	for i, f := range columns {
 		cols[i] = b.NewColumn(f.Type, strings.ToLower(f.Name))
-		cols[i].Yields = f.Yields
+		cols[i].Yields, cols[i].Variable = f.Yields, f.Variable
 		sc.names = append(sc.names, &name{
 			col: cols[i], db: strings.ToLower(f.DB), table: strings.ToLower(f.Table), attr: strings.ToLower(f.Name), label: f.Name,
 			origDB: f.DB, origTable: f.OrigTable, origName: f.OrigName, guard: f.Guard, guardedAs: f.OrigName,

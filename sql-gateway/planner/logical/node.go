@@ -546,8 +546,8 @@ type Field struct {
 	// WireType and FullScale are the fields of wire.Column. They are set only in the result of a statement.
 	WireType  byte
 	FullScale bool
-	// Yields is scalar.Column.Yields.
-	Yields bool
+	// Yields and Variable are the fields of scalar.Column.
+	Yields, Variable bool
 }
 
 // Mapping has what the columns that are computed stand for.

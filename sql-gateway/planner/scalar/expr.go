@@ -33,6 +33,8 @@ type Column struct {
 	Explicit bool
 	// Yields is Expr.Yields of the expression that the column carries.
 	Yields bool
+	// Variable marks a column that carries a variable of a stored program.
+	Variable bool
 	// Sources are the expressions that the column carries, if it is text and as coercible as a literal; see lacksCharacters.
 	Sources []*Expr
 	// InUTC marks a second reading of a table's TIMESTAMP column, as the DATETIME that is stored.

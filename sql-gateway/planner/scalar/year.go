@@ -64,5 +64,5 @@ func (b *Builder) factorOfYear(e, other *Expr) *Expr {
 
 // takesShortYears reports whether a two-digit constant that is compared with e is a year. In MySQL, it is only beside a column.
 func (b *Builder) takesShortYears(e *Expr) bool {
-	return e.Type.Tp == column.TypeYear && (e.IsCol() || !b.Has(compat.PlainYears))
+	return e.Type.Tp == column.TypeYear && (e.IsCol() && !e.Col.Variable || !b.Has(compat.PlainYears))
 }
