@@ -57,7 +57,7 @@ type beyondRun struct {
 	sizes   []beyondSize
 }
 
-// beyondCosts is what one operation of a stage costs. depth and stalls are those of the whole stage.
+// beyondCosts has the costs of one operation of a stage. depth and stalls are those of the whole stage.
 type beyondCosts struct {
 	name                                          string
 	cpuMicros, readKiB, writtenKiB, depth, stalls float64
@@ -77,7 +77,9 @@ func beyondCostsTable(title string, runs []*beyondRun) string {
 	}
 	t.head(head...)
 	for i, c := range runs[0].costs {
-		cells := []string{c.name, fixed(c.cpuMicros, 0), fixed(c.readKiB, 1), fixed(c.writtenKiB, 1), fixed(c.depth, 0), fixed(c.stalls, 0)}
+		cells := []string{
+			c.name, fixed(c.cpuMicros, 0), fixed(c.readKiB, 1), fixed(c.writtenKiB, 1), fixed(c.depth, 0), fixed(c.stalls, 0),
+		}
 		for _, peer := range runs[1:] {
 			other := peer.costs[i]
 			cells = append(cells, fixed(c.cpuMicros/other.cpuMicros, 2), fixed(other.readKiB, 1), fixed(other.writtenKiB, 1))
