@@ -99,7 +99,9 @@ func attempt(s *session, of *subject, seed uint64, list ...*sqlContext) (t *tria
 			return nil, got, ""
 		}
 	}
-	got = t.run()
+	if got = t.run(); errors.Is(got.err, errUndefined) && !errors.Is(got.err, errUndo) {
+		return nil, got, ""
+	}
 	for _, x := range list {
 		for _, r := range x.refusals {
 			if got.err != nil && !errors.Is(got.err, errUndo) && strings.Contains(got.err.Error(), r.message) {

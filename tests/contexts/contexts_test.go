@@ -172,6 +172,7 @@ func foreignMaterializedView(t *trial) bool {
 // maintainedView builds the view from other rows, so that it has to apply changes.
 func maintainedView(t *trial) bool {
 	restore, ok := t.disturb()
+	t.setup = append(t.setup, step{do: t.query, precondition: true}) // the other rows may overflow
 	ok = view(materialized)(t) && ok
 	for _, text := range restore {
 		t.add(text)

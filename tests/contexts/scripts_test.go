@@ -154,7 +154,7 @@ func (s *session) perturbTables(query string) (p perturbation) {
 		}
 		saved, empty := "sink.saved_"+name, "DELETE FROM `"+name+"`"
 		save := fmt.Sprintf("CREATE TABLE %s IGNORE SELECT * FROM `%s`", saved, name)
-		p.prepare = append(p.prepare, step{save, []string{"DROP TABLE " + saved}})
+		p.prepare = append(p.prepare, step{do: save, undo: []string{"DROP TABLE " + saved}})
 		p.disturb = append(p.disturb, empty)
 		p.restore = append(p.restore, empty, fmt.Sprintf("INSERT IGNORE INTO `%s` SELECT * FROM %s", name, saved))
 	}

@@ -35,6 +35,8 @@ type perturbation struct {
 type step struct {
 	do   string
 	undo []string
+	// precondition is set if the trial is not defined when the statement fails.
+	precondition bool
 }
 
 // trial is a way to run a subject. It begins as the plain statement, and each context rewrites it.
@@ -75,7 +77,9 @@ func newTrial(s *session, of *subject, seed uint64) *trial {
 }
 
 // add appends a step to the setup.
-func (t *trial) add(do string, undo ...string) { t.setup = append(t.setup, step{do, undo}) }
+func (t *trial) add(do string, undo ...string) {
+	t.setup = append(t.setup, step{do: do, undo: undo})
+}
 
 // set changes a session variable for the trial.
 func (t *trial) set(name, value string) {
@@ -138,6 +142,9 @@ func (t *trial) run() (r result) {
 	}
 	for _, s := range t.setup {
 		if r = t.session.exec(control, s.do); r.err != nil {
+			if s.precondition && !errors.Is(r.err, errEndless) {
+				r.err = errors.Join(r.err, errUndefined)
+			}
 			return r
 		}
 		defer t.undo(control, &r, s.undo...)
@@ -187,6 +194,9 @@ func (t *trial) transaction(control, body client) (r result) {
 	r.affected = changed.affected
 	return r
 }
+
+// errUndefined marks the failure of a precondition.
+var errUndefined = errors.New("the trial is not defined")
 
 // errUndo marks a failure after which the session or its tables are in an unknown state.
 var errUndo = errors.New("cannot undo the trial")
