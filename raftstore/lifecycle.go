@@ -233,7 +233,9 @@ func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 			l.store.log.Warn("message dropped", "region", p.regionID, "from", msg.FromPeer, "err", err)
 		}
 	default:
-		p.step(m)
+		if !p.answersEarlierTerm(&m) {
+			p.step(m)
+		}
 	}
 	l.touch(p)
 }
@@ -294,6 +296,12 @@ func (p *peer) tickFollower() {
 			p.send(&raftpb.Message{Type: raftpb.MsgPreVote, From: p.id, To: m.Id, Term: p.term + 1})
 		}
 	}
+}
+
+// answersEarlierTerm reports whether m only tells the sender of a stale message the term that this peer already has. As the leader,
+// raft would take it for an acknowledgment of index 0, and need a snapshot, which a region cannot make while it merges.
+func (p *peer) answersEarlierTerm(m *raftpb.Message) bool {
+	return m.Type == raftpb.MsgAppResp && !m.Reject && m.Index == 0 && m.Term == p.raftState().Term
 }
 
 // askElections is how many elections' time of silence make a learner ask.

@@ -148,3 +148,28 @@ func TestLogKeepsWhatRaftHasNotApplied(t *testing.T) {
 	runAll(t, st)
 	require.Equal(t, eraftpb.MessageType_MsgRequestVote, out.msgs[len(out.msgs)-1].Message.MsgType)
 }
+
+// A follower answers a delayed append of an earlier term with its own term and no index. That must not restart its replication.
+func TestLeaderIgnoresAnswerToEarlierTerm(t *testing.T) {
+	region := testRegion()
+	region.Peers = append(region.Peers, &metapb.Peer{Id: 3, StoreId: 3}, &metapb.Peer{Id: 4, StoreId: 4})
+	s, st := startStepped(t, Config{StoreID: 1}, Deps{Transport: &sent{}}, region)
+	p := s.regions.get(region.Id)
+	hear := func(kind eraftpb.MessageType, term uint64) {
+		s.Receive(&raft_serverpb.RaftMessage{
+			RegionId: region.Id, FromPeer: region.Peers[1], ToPeer: region.Peers[0], RegionEpoch: region.RegionEpoch,
+			Message: &eraftpb.Message{MsgType: kind, From: 3, To: p.id, Term: term},
+		})
+		runAll(t, st)
+	}
+	for range 2 * s.cfg.ElectionTicks {
+		st.Tick()
+		runAll(t, st)
+	}
+	hear(eraftpb.MessageType_MsgRequestPreVoteResponse, p.term+1)
+	hear(eraftpb.MessageType_MsgRequestVoteResponse, p.term)
+	require.True(t, p.isLeader)
+	before := p.rn.Status().Progress[3]
+	hear(eraftpb.MessageType_MsgAppendResponse, p.term)
+	require.Equal(t, before.String(), new(p.rn.Status().Progress[3]).String())
+}
