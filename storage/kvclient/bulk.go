@@ -313,7 +313,9 @@ func (f *flush) batch(ctx context.Context, bo *Backoff, b itemBatch) error {
 		func(st Store, r *Region) (*errorpb.Error, []*kvrpcpb.KeyError, error) {
 			req.Context, req.LockTtl = f.requestContext(r, req.Mutations), c.ttlFromNow(f.b.t.began, lockTTLMax)
 			f.b.t.opts.askPrepared(c, req.Context, len(req.Mutations))
-			resp, err := st.KvFlush(ctx, req)
+			sending, cancel := c.withGrace(ctx) // its locks could otherwise arrive after the rollback
+			defer cancel()
+			resp, err := st.KvFlush(sending, req)
 			return resp.GetRegionError(), resp.GetErrors(), err
 		})
 	if err != nil || through {
@@ -324,4 +326,14 @@ func (f *flush) batch(ctx context.Context, bo *Backoff, b itemBatch) error {
 		return err
 	}
 	return c.sendBatches(ctx, bo, batches, f.batch)
+}
+
+// withGrace returns a context that ends releaseMax after ctx.
+func (c *Client) withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
+	later, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() {
+		_ = c.opts.Sleep(later, c.stretch(releaseMax)) // it fails only if later has ended
+		cancel()
+	})
+	return later, func() { stop(); cancel() }
 }
