@@ -298,7 +298,7 @@ func (p *peer) tickFollower() {
 	}
 }
 
-// answersEarlierTerm reports whether m only tells the sender of a stale message the term that this peer already has. As the leader,
+// answersEarlierTerm reports whether m is the response to a stale message, and only carries the current term. As the leader,
 // raft would take it for an acknowledgment of index 0, and need a snapshot, which a region cannot make while it merges.
 func (p *peer) answersEarlierTerm(m *raftpb.Message) bool {
 	return m.Type == raftpb.MsgAppResp && !m.Reject && m.Index == 0 && m.Term == p.raftState().Term
