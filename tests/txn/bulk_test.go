@@ -240,3 +240,44 @@ func TestBulkSplits(t *testing.T) {
 		unlocked(t, c)
 	}
 }
+
+// delayedFlushes holds flush requests in the network. Like real ones, they arrive even if their sender has stopped waiting.
+type delayedFlushes struct {
+	kvclient.Store
+	dialer        kvclient.Dialer
+	sent, deliver chan struct{}
+	abandoned     chan error
+}
+
+func (d delayedFlushes) Dial(ctx context.Context, addr string) (_ kvclient.Store, err error) {
+	d.Store, err = d.dialer.Dial(ctx, addr)
+	return d, err
+}
+
+func (d delayedFlushes) KvFlush(ctx context.Context, req *kvrpcpb.FlushRequest) (*kvrpcpb.FlushResponse, error) {
+	d.sent <- struct{}{}
+	<-d.deliver
+	d.abandoned <- ctx.Err()
+	return d.Store.KvFlush(context.WithoutCancel(ctx), req)
+}
+
+// A canceled flush waits for its request, whose locks would otherwise arrive after the rollback.
+func TestCanceledFlushAwaitsItsRequest(t *testing.T) {
+	t.Parallel()
+	cluster := startCluster(t, 1)
+	d := delayedFlushes{dialer: cluster.Dialer()}
+	d.sent, d.deliver, d.abandoned = make(chan struct{}), make(chan struct{}), make(chan error, 1)
+	c := kvclient.New(cluster.Placement(), d, kvclient.Options{Slowdown: func() int { return 100 }})
+	t.Cleanup(func() { require.NoError(t, c.Close()) })
+	txn := beginBulk(t, c)
+	require.NoError(t, txn.Set([]byte("1"), []byte("new")))
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	require.NoError(t, txn.Flush(ctx))
+	<-d.sent
+	cancel()
+	close(d.deliver)
+	require.NoError(t, <-d.abandoned)
+	txn.Rollback()
+	unlocked(t, c)
+}
