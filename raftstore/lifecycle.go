@@ -233,7 +233,7 @@ func (l *writeLoop) onMessage(msg *raft_serverpb.RaftMessage) {
 			l.store.log.Warn("message dropped", "region", p.regionID, "from", msg.FromPeer, "err", err)
 		}
 	default:
-		if !p.answersEarlierTerm(&m) {
+		if !p.isStaleAppendResponse(&m) {
 			p.step(m)
 		}
 	}
@@ -298,9 +298,9 @@ func (p *peer) tickFollower() {
 	}
 }
 
-// answersEarlierTerm reports whether m is the response to a stale message, and only carries the current term. As the leader,
+// isStaleAppendResponse reports whether m answers a message of an earlier term, and only carries the current one. A leader's
 // raft would take it for an acknowledgment of index 0, and need a snapshot, which a region cannot make while it merges.
-func (p *peer) answersEarlierTerm(m *raftpb.Message) bool {
+func (p *peer) isStaleAppendResponse(m *raftpb.Message) bool {
 	return m.Type == raftpb.MsgAppResp && !m.Reject && m.Index == 0 && m.Term == p.raftState().Term
 }
 

@@ -33,7 +33,7 @@ const (
 	sampleInterval, window = 100 * time.Millisecond, 100
 	// outliers is the number of longest delays in the window that count only while they are recent. A single pause is no overload.
 	outliers = 2
-	// recentSamples is the number of samples that are recent. They count for Delay.
+	// recentSamples is the number of latest samples that count for Delay, and for Factor even if they are outliers.
 	recentSamples = 11
 	// calmSamples is for how many samples a factor must have been too high before it halves.
 	calmSamples = 2 * window
