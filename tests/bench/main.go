@@ -52,7 +52,7 @@ func main() {
 	scale := flag.String("scale", "0.1", "TPC-H scale factor")
 	flag.IntVar(&o.runs, "runs", 2, "runs of each query, of which the fastest counts")
 	flag.DurationVar(&o.limit, "limit", time.Minute, "for -shapes and -optimizations: a statement that takes longer is given up")
-	flag.StringVar(&o.section, "section", "", "with -publish: the marked section that gets the first table of the output")
+	flag.StringVar(&o.section, "section", "", "with -publish: the marked section that gets the first tables of the output")
 	flag.BoolVar(&o.ch, "ch", false, "run the CH-benCHmark: transactions and queries over the same tables, alone and together")
 	flag.BoolVar(&o.files, "files", false, "compare exports, and TPC-H over Parquet and CSV files, with DuckDB's")
 	flag.IntVar(&o.bulkRows, "bulk", 0, "run large transactions of this many rows, and the statements after them")

@@ -40,27 +40,41 @@ func publish(dir, page string) error {
 
 var markdownTable = regexp.MustCompile(`(?m)(^\|.*\n)+`)
 
-// publishTable replaces a section of a page with the first table of a benchmark's output.
+// publishTable replaces the tables of a section of a page with as many of the first tables of a benchmark's output.
 func publishTable(page, section, output string) error {
-	first := markdownTable.FindString(output)
-	if first == "" {
-		return fmt.Errorf("no table for the section %s", section)
-	}
-	return replaceSection(page, section, first)
-}
-
-func replaceSection(page, section, content string) error {
-	text, err := os.ReadFile(page)
+	_, old, _, err := cutSection(page, section)
 	if err != nil {
 		return err
 	}
+	want := max(1, len(markdownTable.FindAllString(old, -1)))
+	tables := markdownTable.FindAllString(output, want)
+	if len(tables) < want {
+		return fmt.Errorf("the output has %d of the %d tables of the section %s", len(tables), want, section)
+	}
+	return replaceSection(page, section, strings.Join(tables, "\n"))
+}
+
+func replaceSection(page, section, content string) error {
+	before, _, after, err := cutSection(page, section)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(page, []byte(before+"\n"+content+"\n"+after), 0o644)
+}
+
+// cutSection divides a page around the content of a section. The marking lines belong to before and after.
+func cutSection(page, section string) (before, content, after string, err error) {
+	text, err := os.ReadFile(page)
+	if err != nil {
+		return "", "", "", err
+	}
 	begin := fmt.Sprintf(sectionBegin, section)
 	before, rest, _ := strings.Cut(string(text), begin)
-	_, after, found := strings.Cut(rest, sectionEnd)
+	content, after, found := strings.Cut(rest, sectionEnd)
 	if !found {
-		return fmt.Errorf("%s lacks the lines %q and %q", page, begin, sectionEnd)
+		return "", "", "", fmt.Errorf("%s lacks the lines %q and %q", page, begin, sectionEnd)
 	}
-	return os.WriteFile(page, []byte(before+begin+"\n"+content+"\n"+sectionEnd+after), 0o644)
+	return before + begin, content, sectionEnd + after, nil
 }
 
 // readReports returns the reports in the order of their runs. It refuses figures that do not belong in one table.

@@ -41,7 +41,7 @@ func TestPublish(t *testing.T) {
 	require.NotContains(t, string(text), "%!")
 }
 
-// Each section that the Makefile names is in performance.md, and gets the first table of a benchmark and nothing else.
+// Each section that the Makefile names is in performance.md, and gets as many tables of a benchmark as it has, and nothing else.
 func TestPublishTable(t *testing.T) {
 	makefile, err := os.ReadFile("../../Makefile")
 	require.NoError(t, err)
@@ -52,11 +52,12 @@ func TestPublishTable(t *testing.T) {
 	sections := regexp.MustCompile(`\$\(PUBLISH\) (\S+)`).FindAllStringSubmatch(string(makefile), -1)
 	require.NotEmpty(t, sections)
 	for _, s := range sections {
-		require.NoError(t, publishTable(page, s[1], "a preamble\n\n| first |\n| --- |\n\n| second |\n"))
+		require.NoError(t, publishTable(page, s[1], "a preamble\n\n| first |\n| --- |\n\n| second |\n\n| third |\n"))
 	}
 	text, err = os.ReadFile(page)
 	require.NoError(t, err)
-	require.Equal(t, len(sections), strings.Count(string(text), " -->\n\n| first |\n| --- |\n\n"+sectionEnd))
+	require.Equal(t, len(sections)-1, strings.Count(string(text), " -->\n\n| first |\n| --- |\n\n"+sectionEnd))
+	require.Contains(t, string(text), "beyond-memory -->\n\n| first |\n| --- |\n\n| second |\n\n"+sectionEnd)
 	require.ErrorContains(t, publishTable(page, "unknown", "| first |\n"), "lacks")
-	require.ErrorContains(t, publishTable(page, sections[0][1], "an error\n"), "no table")
+	require.ErrorContains(t, publishTable(page, "beyond-memory", "| first |\n"), "1 of the 2 tables")
 }
