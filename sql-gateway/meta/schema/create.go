@@ -175,11 +175,8 @@ func (b *tableBuilder) column(def *ast.ColumnDef) (*Column, error) {
 			ft.SetCollate(o.StrValue)
 		}
 	}
-	typ, err := FieldTypeOf(name, ft, b.Table.Charset, b.Table.Collate)
+	typ, err := DeclaredType(name, ft, b.Table.Charset, b.Table.Collate, b.session.Recodes)
 	if err != nil {
-		return nil, err
-	}
-	if err := b.recodeElements(name, typ, ft.GetElemIsBinaryLit); err != nil {
 		return nil, err
 	}
 	col := &Column{Name: name, Type: typ}

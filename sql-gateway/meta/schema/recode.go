@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	driver "github.com/pingcap/tidb/pkg/parser/test_driver"
+	"github.com/pingcap/tidb/pkg/parser/types"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/charset"
@@ -37,22 +38,24 @@ func (b *tableBuilder) recode(text string, node ast.ExprNode, ft *tipb.FieldType
 	return string(out), ok
 }
 
-// recodeElements decodes elements of an ENUM or SET in its character set: hexadecimal and bit literals, or all if one is not UTF-8.
-func (b *tableBuilder) recodeElements(name string, ft *tipb.FieldType, isBinaryLiteral func(element int) bool) error {
-	if !b.session.Recodes || len(ft.Elems) == 0 {
-		return nil
+// DeclaredType is FieldTypeOf for a type that a user has written. If recodes is true, it decodes elements of an ENUM or SET in its
+// character set: hexadecimal and bit literals, or all if one is not UTF-8.
+func DeclaredType(name string, written *types.FieldType, cs, collate string, recodes bool) (*tipb.FieldType, error) {
+	ft, err := FieldTypeOf(name, written, cs, collate)
+	if err != nil || !recodes || len(ft.Elems) == 0 {
+		return ft, err
 	}
 	allRaw := slices.ContainsFunc(ft.Elems, func(s string) bool { return !utf8.ValidString(s) })
 	ft.Elems = slices.Clone(ft.Elems)
 	for i, element := range ft.Elems {
-		if !allRaw && !isBinaryLiteral(i) {
+		if !allRaw && !written.GetElemIsBinaryLit(i) {
 			continue
 		}
 		text, ok := charset.Find(ft.Charset).AppendDecoded(nil, []byte(element))
 		if !ok {
-			return NewError(mysql.ErrInvalidCharacterString, ft.Charset, text)
+			return nil, NewError(mysql.ErrInvalidCharacterString, ft.Charset, text)
 		}
 		ft.Elems[i] = string(text)
 	}
-	return checkElems(name, ft)
+	return ft, checkElems(name, ft)
 }

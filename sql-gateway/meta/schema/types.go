@@ -57,7 +57,7 @@ func FieldTypeOf(name string, ft *types.FieldType, cs, collate string) (*tipb.Fi
 	return out, nil
 }
 
-// VariableType is FieldTypeOf for a variable, a parameter or the result of a stored program. A character set other than the
+// VariableType is DeclaredType for a variable, a parameter or the result of a stored program. A character set other than the
 // database's has the default collation that it had when the program was created.
 func (o *Origin) VariableType(name string, ft *types.FieldType) (*tipb.FieldType, error) {
 	set, _, _ := strings.Cut(o.DBCollate, "_")
@@ -65,7 +65,7 @@ func (o *Origin) VariableType(name string, ft *types.FieldType) (*tipb.FieldType
 	if usual, err := value.MySQLDefaultCollation(ft.GetCharset()); err == nil && o.MySQLCollations && usual.Charset != set {
 		set, collation = usual.Charset, usual.Name
 	}
-	return FieldTypeOf(name, ft, set, collation)
+	return DeclaredType(name, ft, set, collation, o.MySQLCollations)
 }
 
 func isString(tp int32) bool {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -74,7 +75,8 @@ func (t *jsonTableBuilder) column(c dialect.JSONColumn) (*logical.JSONColumn, er
 				return nil, err
 			}
 		}
-		if ft, err = schema.FieldTypeOf(c.Name, c.Type, text.Charset, value.CollationName(text.Collate)); err != nil {
+		recodes := t.b.Has(compat.RecodesDefinitions)
+		if ft, err = schema.DeclaredType(c.Name, c.Type, text.Charset, value.CollationName(text.Collate), recodes); err != nil {
 			return nil, err
 		}
 		if column.IsGeometry(ft) {
