@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/charset"
+	"github.com/scree-db/scree/codec/column"
 )
 
 // Bytes in a definition are text in the character set of their column. The exception is a plain string of a binary connection that
@@ -42,7 +43,7 @@ func (b *tableBuilder) recode(text string, node ast.ExprNode, ft *tipb.FieldType
 // character set: hexadecimal and bit literals, or all if one is not UTF-8.
 func DeclaredType(name string, written *types.FieldType, cs, collate string, recodes bool) (*tipb.FieldType, error) {
 	ft, err := FieldTypeOf(name, written, cs, collate)
-	if err != nil || !recodes || len(ft.Elems) == 0 {
+	if err != nil || !recodes || ft.Tp != column.TypeEnum && ft.Tp != column.TypeSet {
 		return ft, err
 	}
 	allRaw := slices.ContainsFunc(ft.Elems, func(s string) bool { return !utf8.ValidString(s) })
@@ -52,10 +53,11 @@ func DeclaredType(name string, written *types.FieldType, cs, collate string, rec
 			continue
 		}
 		text, ok := charset.Find(ft.Charset).AppendDecoded(nil, []byte(element))
-		if !ok {
+		if ok {
+			ft.Elems[i] = string(text)
+		} else if allRaw { // otherwise it stays UTF-8, as in 0.7.0, so that stored programs with 0x41 in utf16 still load
 			return nil, NewError(mysql.ErrInvalidCharacterString, ft.Charset, text)
 		}
-		ft.Elems[i] = string(text)
 	}
 	return ft, checkElems(name, ft)
 }
