@@ -14,7 +14,7 @@ import (
 )
 
 // nextVersion is the release that is being worked on. It names builds of commits that no tag precedes.
-const nextVersion = "0.8.0"
+const nextVersion = "0.9.0"
 
 // Set by the Makefile: -ldflags "-X main.version=v1.2.3 -X main.commit=abcdef". Empty without a tag, and in other builds.
 var version, commit string

@@ -19,6 +19,10 @@ import (
 // Version is a cluster version: the minor number of the release that introduced it. 0 means unknown.
 type Version uint32
 
+// Floor is the oldest cluster version under which this release runs: that of the last release, from which alone a rolling upgrade
+// works.
+const Floor Version = 8
+
 // String returns a text such as "0.6".
 func (v Version) String() string { return "0." + strconv.FormatUint(uint64(v), 10) }
 

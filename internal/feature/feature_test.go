@@ -13,13 +13,13 @@ import (
 func TestTable(t *testing.T) {
 	names := Names(0, Latest())
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(names))), len(table))
-	for v, count := range map[Version]int{2: 22, 3: 6, 4: 7, 5: 10, 6: 13, 7: 7} {
+	for v, count := range map[Version]int{2: 22, 3: 6, 4: 7, 5: 10, 6: 13, 7: 7, 8: 7} {
 		require.Len(t, Names(v-1, v), count, "version %s", v)
 	}
 }
 
 func TestVersionsOfStores(t *testing.T) {
-	released := map[string]Version{"8.5.0": 1, "8.5.2": 2, "8.5.3": 3, "8.5.4": 4, "8.5.6": 5, "8.5.7": 6, "8.5.8": 7}
+	released := map[string]Version{"8.5.0": 1, "8.5.2": 2, "8.5.3": 3, "8.5.4": 4, "8.5.6": 5, "8.5.7": 6, "8.5.8": 7, "8.5.9": 8}
 	for text, v := range released {
 		require.Equal(t, text, v.TiKV())
 		require.Equal(t, v, OfTiKV(text))

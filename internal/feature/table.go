@@ -82,4 +82,6 @@ var (
 	Exports            = since(8, "COPY in stored programs")
 	FileScans          = since(8, "table functions that read files")
 	AutoTLS            = since(8, "generated certificates")
+
+	CurrentRules = since(9, "current rules for the expressions and collations of tables")
 )
