@@ -83,5 +83,6 @@ var (
 	FileScans          = since(8, "table functions that read files")
 	AutoTLS            = since(8, "generated certificates")
 
-	CurrentRules = since(9, "current rules for the expressions and collations of tables")
+	CurrentRules      = since(9, "current rules for the expressions and collations of tables")
+	DefaultCollations = since(9, "a change of the default collations")
 )

@@ -54,11 +54,9 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 			return err
 		}
 		def.Materialized.QueryCollations = s.Catalog.Features().Active(feature.ViewCollations)
-		v, err := s.Views.Compile(&schema.Table{DB: db, Name: name, View: def}, s.Catalog.Current())
-		if err != nil {
+		if _, err := s.Views.Compile(&schema.Table{DB: db, Name: name, View: def}, s.Catalog.Current()); err != nil {
 			return err
 		}
-		def.Materialized.Extended = v.Extended
 	}
 	err = s.Catalog.CreateView(ctx, stmt.CreateViewStmt, columns, def)
 	if refused, ok := errors.AsType[*mysql.SQLError](err); ok && refused.Code == mysql.ErrTableExists && stmt.IfNotExists {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // accountCache holds the users and roles of the cluster. Account changes increment the schema version, so a statement that changes
@@ -147,10 +146,6 @@ func (a *accountCache) publishAccounts(s *account.Set) {
 
 // storeAccounts writes the changed accounts. The first change also writes root, which has no record until then.
 func (e *edit) storeAccounts(set *account.Set, changed map[account.Name]*account.Account, version int64) error {
-	guard := &schema.Table{ID: schema.UsersGuardID, Name: "users"} // written every time: a flashback may have removed it
-	if err := e.storeTable(guard); err != nil {
-		return err
-	}
 	if e.oldAccounts = set.Version; set.Version == 0 {
 		for _, a := range set.List() {
 			if err := kvutil.SetJSON(e.txn, accountKey(a.Name), a); err != nil {

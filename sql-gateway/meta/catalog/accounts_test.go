@@ -2,9 +2,7 @@ package catalog
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"math"
 	"testing"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -12,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 func createUser(ctx context.Context, c *Catalog, name string) error {
@@ -39,9 +36,6 @@ func TestAccountChangesReachAllGateways(t *testing.T) {
 		}
 	}
 	require.Error(t, createUser(ctx, all[0].Catalog, "u1"))
-	guard, err := all[0].store.BeginAt(math.MaxUint64).Get(ctx, metaKey(tablePrefix, schema.UsersGuardID))
-	require.NoError(t, err)
-	require.Error(t, json.Unmarshal(guard, new(schema.Table)), "a release without users must not open the cluster")
 	all[0].reopen(t)
 	require.Len(t, all[0].Accounts().List(), 7, "root is stored as well")
 	require.Equal(t, all[1].Accounts().List(), all[0].Accounts().List())

@@ -143,7 +143,7 @@ func Open(ctx context.Context, store Store, opts Options) (*Catalog, error) {
 		}
 	}
 	// There is a schema now, so that no restore can begin.
-	if err := errors.Join(c.reserved.guardRoutines(ctx), c.repairIDs(ctx)); err != nil {
+	if err := c.repairIDs(ctx); err != nil {
 		return nil, fmt.Errorf("look after the records of earlier releases: %w", err)
 	}
 	if err := c.loadStats(ctx); err != nil { // before the lease begins, which nothing renews until Run
@@ -329,9 +329,6 @@ func (e *edit) newID() (int64, error) {
 const firstID = 100
 
 func (e *edit) putDatabase(db *schema.Database) error {
-	if db.Placement != "" {
-		e.needs = append(e.needs, feature.PlacementPolicies)
-	}
 	e.next.PutDatabase(db)
 	return kvutil.SetJSON(e.txn, metaKey(databasePrefix, db.ID), db)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // A schema lease belongs to an epoch of its gateway (package liveness), which its member record names. It ends with that epoch, or
-// at member.Expires. Gateways of release 0.6.0 know only the latter.
+// at member.Expires.
 
 // isGone reports whether a member can no longer commit under the lease in its record. Call it only while waiting for the member;
 // see liveness.Lease.Ended.

@@ -75,19 +75,10 @@ type Job struct {
 // plainJob is a Job without its JSON methods.
 type plainJob Job
 
-// guardedJob has the table in the form of its own record.
+// guardedJob has the table in the form of its own record, as releases up to 0.8.0 wrote some jobs.
 type guardedJob struct {
 	*plainJob
 	Table schema.TableRecord `json:"table"`
-}
-
-// MarshalJSON guards a table with descending indexes. Release 0.4.0 adopts orphaned jobs even if it cannot read the schema, and
-// would continue such an index in ascending order. It must be able to read all other jobs.
-func (j Job) MarshalJSON() ([]byte, error) {
-	if j.Table == nil || !j.Table.HasDescendingIndex() {
-		return json.Marshal(plainJob(j))
-	}
-	return json.Marshal(guardedJob{(*plainJob)(&j), schema.TableRecord{Table: j.Table}})
 }
 
 // UnmarshalJSON reads both forms.

@@ -26,8 +26,6 @@ var (
 
 	// lastBlockKey shares its letter with runPrefix; an id follows there, and nothing here.
 	lastBlockKey = []byte("m_q")
-	// sweepGuardKey is for gateways of earlier releases, see reservation.go. They log it.
-	sweepGuardKey = []byte("m_p: tidied up by later releases")
 )
 
 const (
@@ -38,15 +36,12 @@ const (
 	statsPrefix    = "m_s"
 	valuesPrefix   = "m_h"
 
-	// diffPrefix is unknown to earlier releases, which neither read nor write diffs.
 	diffPrefix = "m_vd"
 
-	policyPrefix = "m_g"
-	// resourceGroupPrefix is unknown to earlier releases, which run all statements without limits.
+	policyPrefix        = "m_g"
 	resourceGroupPrefix = "m_e"
-	// watchPrefix is unknown to earlier releases, too: they neither follow watches nor touch them.
-	watchPrefix   = "m_ew"
-	bindingPrefix = "m_eb"
+	watchPrefix         = "m_ew"
+	bindingPrefix       = "m_eb"
 
 	routinePrefix = "m_p"
 	runPrefix     = "m_q"
@@ -100,7 +95,7 @@ var kinds = []kind{
 	{BackupTimelinePrefix, byName, false},       // backup: the timestamp that a timeline has reached, u64be
 	{diffPrefix, byName, false},                 // slot, decimal: schemaDiff as JSON
 	{databasePrefix, byID, true},                // Database as JSON
-	{tablePrefix, byID, true},                   // Table as JSON, see schema.TableRecord
+	{tablePrefix, byID, true},                   // schema.TableRecord as JSON; those of earlier releases with the ids 1 and 2 are no tables
 	{autoIncPrefix, byID, false},                // of a table: first AUTO_INCREMENT value not yet reserved, u64be
 	{rowIDPrefix, byID, false},                  // of a table: first hidden row id not yet reserved, u64be
 	{statsPrefix, byID, true},                   // of a table: TableStats as JSON
@@ -111,7 +106,6 @@ var kinds = []kind{
 	{resourceGroupPrefix, byID, false},          // schema.ResourceGroup as JSON
 	{watchPrefix, byID, false},                  // schema.RunawayWatch as JSON
 	{bindingPrefix, byID, false},                // schema.Binding as JSON
-	{string(sweepGuardKey), single, false},      // keeps earlier releases from deleting routines
 	{runPrefix, byID, true},                     // of an event: EventRun as JSON
 	{string(lastBlockKey), single, false},       // greatest first id of a block for temporary tables, decimal
 	{reservationPrefix, byID, false},            // reservation of this id and those behind it, as JSON

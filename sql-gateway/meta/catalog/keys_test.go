@@ -28,7 +28,7 @@ func TestKindRangesAreDisjoint(t *testing.T) {
 			}
 		}
 	}
-	for _, id := range []int64{InstanceID, schema.UsersGuardID, firstID, schema.TemporaryFirst, 1<<56 - 1} {
+	for _, id := range []int64{InstanceID, firstID, schema.TemporaryFirst, 1<<56 - 1} {
 		keys, key := keysOf(tablePrefix), metaKey(tablePrefix, id)
 		require.True(t, bytes.Compare(keys.Start, key) <= 0 && bytes.Compare(key, keys.End) < 0, id)
 	}

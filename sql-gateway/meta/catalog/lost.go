@@ -16,7 +16,7 @@ import (
 var ErrLost = errors.New("the schema and the accounts of this cluster were lost with their region: " +
 	"restore a backup into a new cluster (scree restore)")
 
-// lostVersion is the value of the version key after MarkLost. Gateways of earlier releases cannot parse it, log it and stop.
+// lostVersion is the value of the version key after MarkLost.
 var lostVersion = []byte(ErrLost.Error())
 
 // VitalRange returns the keys without which the catalog cannot be trusted. The state of replication and the binary log follow it.

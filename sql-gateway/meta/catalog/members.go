@@ -86,8 +86,6 @@ type member struct {
 	Drained map[int64]uint64 `json:"given,omitempty"` // tables without transactions, with the timestamps of their exclusions
 	// Blockers are the connections whose transactions use tables that others change.
 	Blockers map[int64][]uint64 `json:"blockers,omitempty"`
-	// Knows is only for gateways of 0.3.0 to 0.5.0, which refuse a feature that another gateway does not list here.
-	Knows []string `json:"knows,omitempty"`
 }
 
 // exclusion is the record of a table under change. Those of one change are equal, and of no other.
@@ -366,7 +364,7 @@ func (lm *leaseManager) beginLease(ctx context.Context, ended lease, now uint64)
 func (m *membership) record(l lease, version int64) member {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	rec := member{Expires: l.until, Epoch: l.owner.ID(), Version: version, Knows: advertised}
+	rec := member{Expires: l.until, Epoch: l.owner.ID(), Version: version}
 	for x, w := range m.drains {
 		if !w.complete {
 			rec.block(w.locks)

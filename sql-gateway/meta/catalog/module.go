@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/scree-db/scree/executor/wasm"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -26,7 +25,6 @@ func (e *edit) putModule(r *schema.Routine, binary []byte) error {
 	if r.Module == "" {
 		return nil
 	}
-	e.needs = append(e.needs, feature.WasmFunctions)
 	return e.txn.Set(moduleKey(r.Module), binary)
 }
 

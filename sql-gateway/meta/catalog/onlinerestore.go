@@ -194,8 +194,7 @@ func replaceCatalog(ctx context.Context, txn Txn, from *Backup) error {
 	version = (generation(max(version, from.Version)) + 1) * versionGap
 	kept := keptByOnlineRestore()
 	if accountsVersion == 0 {
-		kept = append(kept, singleKey(accountsVersionKey), keysOf(accountPrefix), keysOf(failuresPrefix),
-			singleKey(metaKey(tablePrefix, schema.UsersGuardID)))
+		kept = append(kept, singleKey(accountsVersionKey), keysOf(accountPrefix), keysOf(failuresPrefix))
 	}
 	if err := replaceRecords(ctx, txn, from.meta, kept); err != nil {
 		return err
@@ -218,7 +217,7 @@ func replaceCatalog(ctx context.Context, txn Txn, from *Backup) error {
 // keptByOnlineRestore returns the meta keys that describe the running cluster rather than its data.
 func keptByOnlineRestore() []kvclient.KeyRange {
 	kept := append(notBackedUp(), keysOf(diffPrefix), temporaryKeys(reservationPrefix), temporaryKeys(routinePrefix))
-	for _, key := range [][]byte{versionKey, recoveryEpochKey, lastFlashbackKey, lastBlockKey, sweepGuardKey, gcLeaseKey} {
+	for _, key := range [][]byte{versionKey, recoveryEpochKey, lastFlashbackKey, lastBlockKey, gcLeaseKey} {
 		kept = append(kept, singleKey(key))
 	}
 	return kept

@@ -3,7 +3,6 @@ package catalog
 import (
 	"context"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -15,12 +14,6 @@ func readPolicies(ctx context.Context, txn Txn, s *schema.Snapshot) error {
 func (e *edit) putPolicy(p *schema.Policy) error {
 	e.logged = nil // not in the binary log: replicas have their own placement
 	e.next.PutPolicy(p)
-	if p.NoFollowers {
-		e.needs = append(e.needs, feature.NoFollowers)
-	}
-	if err := e.storeTable(&schema.Table{ID: schema.PoliciesGuardID, Name: feature.PlacementPolicies.String()}); err != nil {
-		return err
-	}
 	return kvutil.SetJSON(e.txn, metaKey(policyPrefix, p.ID), p)
 }
 
@@ -69,11 +62,6 @@ func (c *Catalog) DropPolicy(ctx context.Context, name string, ifExists bool) ([
 			return err
 		}
 		e.logged = nil
-		if len(e.next.Policies()) == 0 {
-			if err := e.txn.Delete(metaKey(tablePrefix, schema.PoliciesGuardID)); err != nil {
-				return err
-			}
-		}
 		return e.txn.Delete(metaKey(policyPrefix, p.ID))
 	})
 	return tolerate(err, ifExists, missing)

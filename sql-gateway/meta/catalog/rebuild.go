@@ -8,7 +8,6 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -30,8 +29,7 @@ import (
 // Writers therefore never wait for the backfill, and never fail on a constraint of the new definition. After each step the copy
 // matches the table at a single timestamp, so a duplicate unique key in the copy is a real violation.
 //
-// Gateways of the first release do not write a change log. While one of them runs, a job locks the table for its whole duration, as
-// those gateways do. So does a job whose copy cannot catch up, see Copier.NeedsLock.
+// A job whose copy cannot catch up locks the table for its whole duration; see Copier.NeedsLock.
 
 const (
 	// catchUpMax is the duration below which a catch-up round is fast enough to start the final, exclusive step.
@@ -113,16 +111,10 @@ func (jr *jobRunner) startJob(ctx context.Context, held *exclusive, job *Job) (u
 		during := now.Clone()
 		// No later job gets the ids of this one's indexes, because the cleanup of a rollback may delete their ranges at any time.
 		during.MaxIndexID = max(during.MaxIndexID, job.Table.MaxIndexID)
-		if job.Exclusive == "" {
-			during.JobID, during.ChangeLog, during.JobDescending = job.ID, job.FirstSegment, job.Table.HasDescendingIndex()
-		}
+		during.JobID, during.ChangeLog = job.ID, job.FirstSegment
 		return errors.Join(e.putTable(during), kvutil.SetJSON(e.txn, metaKey(jobPrefix, job.ID), job))
 	}
-	if err = jr.changer.changeLocal(ctx, held, start); feature.IsInactive(err) {
-		job.Exclusive = err.Error()
-		err = jr.changer.changeLocal(ctx, held, start)
-	}
-	if err != nil {
+	if err := jr.changer.changeLocal(ctx, held, start); err != nil {
 		return nil, err
 	}
 	return jr.running.register(job.ID), nil
@@ -384,7 +376,7 @@ func (jr *jobRunner) rollbackJob(ctx context.Context, job *Job, cause error) err
 		e.logged = nil
 		if t := e.next.ByID(job.OldID); t != nil && t.JobID == job.ID {
 			t = t.Clone()
-			t.JobID, t.ChangeLog, t.JobDescending = 0, 0, false
+			t.JobID, t.ChangeLog = 0, 0
 			if err := e.putTable(t); err != nil {
 				return err
 			}

@@ -19,28 +19,7 @@ import (
 // that names the owning gateway. If that gateway dies, another gateway deletes the rows and the record, or the same gateway does
 // after a restart.
 //
-// Releases up to commit bcf81b7 store their reservations under the routine prefix, and mistake routines for abandoned reservations.
-// Their sweep does nothing unless it can decode every record under that prefix. A guard record at sweepGuardKey therefore disables
-// it: the record decodes as a routine without a database, but not as a reservation. This release distinguishes their reservations
-// from routines by the count field.
-
-// sweepGuard cannot be decoded as a reservation, because its count is not a number.
-var sweepGuard = []byte(`{"count":"routines"}`)
-
-// guardRoutines writes the guard record. It must run before this gateway creates a routine.
-func (rs *reservations) guardRoutines(ctx context.Context) error {
-	for {
-		err := inTxn(ctx, rs.store, func(txn Txn) error {
-			if old, err := txn.Get(ctx, sweepGuardKey); err != nil || old != nil {
-				return err
-			}
-			return txn.Set(sweepGuardKey, sweepGuard)
-		})
-		if !kvutil.IsRace(err) {
-			return err
-		}
-	}
-}
+// Releases up to 0.2.0 have left reservations under the routine prefix. The count field distinguishes them from routines.
 
 // reservationGrace is how long after the expiry of a gateway's lease its reservations count as abandoned.
 const reservationGrace = time.Hour

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"testing"
 	"time"
@@ -100,7 +99,7 @@ func TestTemporaryTablesAreLostWithTheLease(t *testing.T) {
 }
 
 // Releases up to commit bcf81b7 store reservations under the routine prefix. Abandoned ones are deleted with their rows; live ones
-// and routines remain. A guard record that does not decode as a reservation stops those releases from deleting routines.
+// and routines remain.
 func TestLegacyReservationsAreSwept(t *testing.T) {
 	ctx := context.Background()
 	store := newMemStore()
@@ -133,15 +132,6 @@ func TestLegacyReservationsAreSwept(t *testing.T) {
 	store.pass(leaseTime + reservationGrace)
 	require.NoError(t, c.reserved.sweepAbandoned(ctx))
 	require.Equal(t, []int64{procedure}, left())
-
-	txn, err := store.Begin(ctx)
-	require.NoError(t, err)
-	guard, err := txn.Get(ctx, sweepGuardKey)
-	require.NoError(t, err)
-	require.Error(t, json.Unmarshal(guard, new(reservation)))
-	require.NoError(t, json.Unmarshal(guard, new(schema.Routine)))
-	require.Less(t, routinePrefix, string(sweepGuardKey), "the guard must be in the range that earlier releases scan")
-	require.Greater(t, routinePrefix+"\xff", string(sweepGuardKey))
 }
 
 // Two reservations of one gateway choose the same id. The retry of the loser must not make the winner look abandoned.

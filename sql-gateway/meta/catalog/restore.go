@@ -17,7 +17,7 @@ import (
 // with the restore or finds the text and stops. The restore opens the schema when all data is written. For other clusters, see
 // onlinerestore.go.
 
-// closedVersion is the value of the version key while the schema is closed. Gateways of earlier releases log it.
+// closedVersion is the value of the version key while the schema is closed.
 var closedVersion = []byte("a backup is being restored, or was not restored to its end: wait, or run scree restore again")
 
 // CloseSchema prevents gateways from starting until OpenSchema is called. begun is an earlier, interrupted restore into this

@@ -67,7 +67,7 @@ func (c *Catalog) PrepareRestored(
 	}
 	t := old.Clone()
 	t.DB, t.ReferencedBy, t.Locks = as.DB, nil, nil
-	t.SchemaTS, t.JobID, t.ChangeLog, t.JobDescending = 0, 0, 0, false
+	t.SchemaTS, t.JobID, t.ChangeLog = 0, 0, 0
 	for i, f := range t.ForeignKeys {
 		key := *f
 		now := parent(f.Parent())
@@ -275,7 +275,7 @@ func PartRanges(ctx context.Context, store Store, ts uint64, names []schema.Tabl
 		return nil, err
 	}
 	p := partRanges{keysOf(policyPrefix)}
-	p.add(versionKey, globalIDKey, collateKey, compatibilityKey, metaKey(tablePrefix, schema.PoliciesGuardID))
+	p.add(versionKey, globalIDKey, collateKey, compatibilityKey)
 	for _, name := range names {
 		db, err := s.RealDatabase(name.DB)
 		if err != nil {

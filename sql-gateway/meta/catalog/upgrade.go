@@ -24,18 +24,6 @@ func (ch *schemaChanger) requireFeatures(ctx context.Context, needs []feature.Fe
 	return nil
 }
 
-// supportsDescending reports whether new indexes may have descending parts.
-func (c *Catalog) supportsDescending(ctx context.Context) (bool, error) {
-	err := c.features.Require(ctx, feature.DescendingIndexes)
-	if feature.IsInactive(err) {
-		return false, nil
-	}
-	return err == nil, err
-}
-
-// advertised is member.Knows.
-var advertised = feature.Names(0, feature.LastImplicit)
-
 // expiredLeases detects gateways that have permanently lost their schema lease. A gateway cannot load the schema if it came to need
 // a later release while the gateway was stalled. The gateway then rewrites its member record continually with a lease that it never
 // gets to use, so none of its transactions commit. A healthy gateway rewrites its record only when half of its lease has passed or

@@ -36,7 +36,6 @@ func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf 
 		tableBuilder: tableBuilder{Table: old.Clone(), old: old, typeOf: typeOf, session: sessionOf(ctx)}, specs: specs,
 		applied: make(map[*ast.AlterTableSpec]bool), definitions: make(map[int64]*ast.ColumnDef), renamed: make(map[*string]bool),
 	}
-	a.descending = descendingOf(ctx)
 	a.restoreKeys()
 	followsRenames := ctx.Value(followsRenamesKey{}) != nil
 	for _, step := range []func() error{

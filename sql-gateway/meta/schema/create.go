@@ -33,8 +33,6 @@ type tableBuilder struct {
 	session  Session
 	Warnings []Warning
 	ttl      ttlOptions
-
-	descending func() (bool, error) // see WithDescending; may be nil
 }
 
 // BuildTable makes the table that stmt describes, without an id.
@@ -43,7 +41,6 @@ func BuildTable(ctx context.Context, db *Database, stmt *ast.CreateTableStmt, ty
 		return nil, nil, err
 	}
 	b := &tableBuilder{typeOf: typeOf, session: sessionOf(ctx), Table: &Table{DBID: db.ID, DB: db.Name, Name: stmt.Table.Name.O, IntHandle: -1, AutoIncStart: 1}}
-	b.descending = descendingOf(ctx)
 	if err := checkName(b.Table.Name); err != nil {
 		return nil, nil, err
 	}
@@ -411,7 +408,8 @@ func (b *tableBuilder) addIndex(name string, keys []*ast.IndexPartSpecification,
 		return nil, err
 	}
 	b.Table.Indexes = append(b.Table.Indexes, ix)
-	return ix, b.chooseStoredOrder(ix)
+	chooseStoredOrder(ix)
+	return ix, nil
 }
 
 func (b *tableBuilder) freeIndexName(base string) string {

@@ -5,15 +5,6 @@ import (
 	"slices"
 )
 
-// hasExprCollation reports whether an expression of the table has a recorded collation. A release that ignores it would compute
-// different values and index entries.
-func (t *Table) hasExprCollation() bool {
-	return slices.ContainsFunc(t.Checks, func(c *Check) bool { return c.Collation != "" }) ||
-		t.anyColumn(func(c *Column) bool {
-			return c.DefaultCollation != "" || c.Generated != nil && c.Generated.Collation != ""
-		})
-}
-
 // recordCollations records the collation of the literals in each new expression of the draft. An expression whose text is unchanged
 // keeps its collation, because rows and index entries were computed with it.
 func (b *tableBuilder) recordCollations() error {

@@ -6,21 +6,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An ALTER TABLE records a collation for new expressions only, and a table needs a later release only if it has one.
+// An ALTER TABLE records a collation for new expressions only.
 func TestUnchangedExpressionsKeepTheirCollation(t *testing.T) {
-	const property, collation = "collations of expressions", "utf8mb4_0900_ai_ci"
+	const collation = "utf8mb4_0900_ai_ci"
 	old := &Table{Columns: []*Column{{ID: 1, Generated: &Generated{Expr: "a"}}}, Checks: []*Check{{Expr: "b"}}}
 	draft := &Table{
 		Columns: []*Column{{ID: 1, Generated: &Generated{Expr: "a"}}, {ID: 2, Generated: &Generated{Expr: "a"}}},
 		Checks:  []*Check{old.Checks[0], {Expr: "c"}},
 	}
-	require.False(t, draft.hasExprCollation())
 	session := Session{StoredExpr: func(_ *Table, text string) (string, string, error) { return text, collation, nil }}
 	require.NoError(t, (&tableBuilder{Table: draft, old: old, session: session}).recordCollations())
 	require.Empty(t, draft.Columns[0].Generated.Collation)
 	require.Empty(t, draft.Checks[0].Collation)
 	require.Equal(t, collation, draft.Columns[1].Generated.Collation)
 	require.Equal(t, collation, draft.Checks[1].Collation)
-	require.True(t, draft.hasExprCollation())
-	require.Contains(t, draft.GuardedNeeds(), property)
 }

@@ -8,8 +8,6 @@ import (
 type Materialization struct {
 	// Settings are the values of DefinitionVariables with which the query is evaluated, whoever reads the view.
 	Settings []Setting `json:"settings"`
-	// Extended is set if the query has a construct that release 0.5.0 cannot maintain.
-	Extended bool `json:"extended,omitempty"`
 	// QueryCollations is set if text gets its collations as in a query. Otherwise the rules of release 0.6.0 apply.
 	QueryCollations bool `json:"query_collations,omitempty"`
 }

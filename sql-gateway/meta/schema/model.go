@@ -71,8 +71,6 @@ type Table struct {
 	// number of a segment of the change log; see ChangeLogPrefix.
 	JobID     int64 `json:"job_id,omitempty"`
 	ChangeLog int64 `json:"change_log,omitempty"`
-	// JobDescending is set if the result of the job has a descending index. It keeps out gateways that would resume it wrongly.
-	JobDescending bool `json:"job_descending,omitempty"`
 	// TTL is nil for a table whose rows do not expire.
 	TTL *TTL `json:"ttl,omitempty"`
 	// Placement names the table's placement policy; empty: it has none.

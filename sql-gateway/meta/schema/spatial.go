@@ -11,9 +11,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/spatial"
-	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/internal/feature"
-	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -37,32 +34,6 @@ func (t *Table) IsSpatial(ix *Index) bool {
 }
 
 func isGeometryColumn(c *Column) bool { return column.IsGeometry(c.Type) }
-
-// usesSpatial reports whether the table has a geometry column, or calls a spatial function for its rows.
-func (t *Table) usesSpatial() bool {
-	return t.anyColumn(isGeometryColumn) || t.callsSpatial(feature.SpatialTypes)
-}
-
-// callsSpatial reports whether the table calls a spatial function of a feature for its rows.
-func (t *Table) callsSpatial(of feature.Feature) bool {
-	return t.anyColumn(func(c *Column) bool {
-		return callsSpatial(c.DefaultGenerated, of) || c.Generated != nil && callsSpatial(c.Generated.Expr, of)
-	}) || slices.ContainsFunc(t.Checks, func(c *Check) bool { return callsSpatial(c.Expr, of) })
-}
-
-// callsSpatial reports whether an expression that ExprText has printed calls a spatial function of a feature.
-func callsSpatial(text string, of feature.Feature) bool {
-	if text == "" {
-		return false
-	}
-	parts := syntax.Parts(text, 0)
-	for i, p := range parts {
-		if f, ok := expr.SpatialFunctions()[p.Word]; ok && f.Feature == of && parts.Word(i+1) == "(" {
-			return true
-		}
-	}
-	return false
-}
 
 // geometryType is FieldTypeOf for a geometry type.
 func geometryType(ft *types.FieldType) (*tipb.FieldType, error) {

@@ -82,7 +82,6 @@ func (v *View) addPart(root logical.Node, several bool) error {
 			if _, ok := s.uniqueKey(); !ok {
 				return unsupported("LEFT JOIN without equalities on a unique key of " + s.scan.Table.Name)
 			}
-			v.Extended = true
 		}
 		s.inputs, v.tables = inputsOf(s.scan, used), append(v.tables, s)
 	}
@@ -145,7 +144,6 @@ func (v *View) addGrouping(p *part, a *logical.Aggregate) error {
 			v.addKey(p, arg)
 			counted[p.text(arg)] = true
 		}
-		v.Extended = true
 	}
 	for _, f := range a.Aggs {
 		arg := p.inline(f.Args[0])
@@ -184,7 +182,6 @@ func (v *View) addAggregate(p *part, f *logical.AggFunc, arg *scalar.Expr) error
 	case f.Tp == tipb.ExprType_Sum || f.Tp == tipb.ExprType_Avg:
 		return v.addSum(p, sumKind(arg), arg)
 	case isVariance(f):
-		v.Extended = true
 		return v.addSum(p, Moments, arg)
 	case !isExtreme(f):
 		return unsupported(name + "()")

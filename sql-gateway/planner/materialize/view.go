@@ -1,12 +1,10 @@
 package materialize
 
 import (
-	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
-	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -21,8 +19,6 @@ type View struct {
 	Fingerprint string
 	// Grouped is false for a view without aggregation. Its keys identify the rows of all tables, so each group is one row.
 	Grouped bool
-	// Extended is the value for schema.Materialization.Extended.
-	Extended bool
 	// Keys begins with the number of the part, if there are several.
 	Keys []Key
 	// Measures begins with COUNT(*).
@@ -81,7 +77,6 @@ func compile(view *schema.Table, s *schema.Snapshot, x *expr.Context) (*View, er
 		return nil, err
 	}
 	v := &View{Table: view, exprs: bound.Exprs, Measures: []Measure{{Kind: Count, Arg: scalar.IntConst(1)}}}
-	astutil.Each(stmt, func(*ast.SetOprStmt) { v.Extended = true })
 	roots := partsOf(bound.Node)
 	if len(roots) > 1 {
 		v.Keys = []Key{{scalar.IntType(), true}}
