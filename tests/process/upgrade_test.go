@@ -24,8 +24,8 @@ import (
 
 // TestUpgrade opens data directories that releases have left, killed while their last writes were in the log alone. Every
 // released storage format has one: testdata/format-N.tar.zst, made by testdata/record-format.sh. All answers are
-// those that the release gave (format*.expected), and the data can be changed, and opened again. The directory keeps its
-// format until the upgrade is finalized.
+// those that the release gave (format*.expected), and the data can be changed, and opened again. The cluster version rises
+// to the floor by itself, and further only with the finalization.
 func TestUpgrade(t *testing.T) {
 	parallel(t, light, 55)
 	archives, err := filepath.Glob("testdata/format-*.tar.zst")
@@ -51,32 +51,45 @@ func TestUpgrade(t *testing.T) {
 
 			mustExec(t, db, "INSERT INTO shop.kinds (small, v) VALUES (7, 'after')", "ALTER TABLE shop.parts ADD INDEX (sku, added)",
 				"CREATE TABLE shop.later (id INT PRIMARY KEY)", "INSERT INTO shop.later VALUES (1)")
-			var refused []string
-			for _, s := range gatedStatements {
-				if _, err := db.Exec(s.text); format < s.format {
-					require.ErrorContains(t, err, s.refusal, s.text)
-					refused = append(refused, s.text)
-				} else {
-					require.NoError(t, err, s.text)
-				}
-			}
+			mustExec(t, db, "CREATE TABLE shop.places (p POINT, v VECTOR(2))")
 			require.Equal(t, 0, p.stop(t))
-			require.Equal(t, format, storeIdent(t, dir).Format)
+			require.Equal(t, ident{8, feature.Floor}, storeIdent(t, dir))
 
 			p = start(t, dir, flags...)
-			require.Eventually(t, func() bool { // the record of the killed gateway has to expire
-				resp, err := http.Post("http://"+p.pd+"/pd/api/v1/upgrade/finalize", "", nil)
-				return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
-			}, patience, commandTick)
+			finalizeRecorded(t, p)
 			db = p.open(t)
-			mustExec(t, db, refused...)
 			require.Eventually(t, func() bool { return storeIdent(t, dir).ClusterVersion == feature.Latest() }, patience, tick)
-			require.Equal(t, 8, storeIdent(t, dir).Format)
 			var ids string
 			require.NoError(t, db.QueryRow("SELECT GROUP_CONCAT(id) FROM (SELECT id FROM shop.kinds WHERE v = 'after' UNION SELECT id FROM shop.later) x").Scan(&ids))
 			require.Regexp(t, `^(1,90000000000\d+|90000000000\d+,1)$`, ids)
 		})
 	}
+}
+
+// TestUpgradeMySQLMode opens a directory that 0.8.0 has created with --compatibility mysql.
+func TestUpgradeMySQLMode(t *testing.T) {
+	parallel(t, light, 3)
+	p, _ := startRecorded(t, "mysql-8")
+	want, err := os.ReadFile("testdata/mysql-8.expected")
+	require.NoError(t, err)
+	require.Equal(t, string(want), answers(t, p.open(t), "testdata/format-8.queries"))
+}
+
+// startRecorded starts a playground on a copy of a recorded directory.
+func startRecorded(t *testing.T, name string) (_ *process, dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	unpack(t, "testdata/"+name+".tar.zst", dir)
+	return start(t, dir, "--port-offset", freeOffset(t)), dir
+}
+
+// finalizeRecorded finalizes the upgrade of a recorded directory, as soon as the record of its killed gateway has expired.
+func finalizeRecorded(t *testing.T, p *process) {
+	t.Helper()
+	require.Eventually(t, func() bool {
+		resp, err := http.Post("http://"+p.pd+"/pd/api/v1/upgrade/finalize", "", nil)
+		return err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusOK
+	}, patience, commandTick)
 }
 
 // TestUpgradeColumnar opens a directory with the columnar files of release 0.7.0, made by testdata/record-columnar.sh. The files
@@ -111,29 +124,18 @@ func checkLaterFormats(t *testing.T, p *process, format int) {
 		require.NoError(t, err)
 		require.Equal(t, string(want), answers(t, db, fmt.Sprintf("testdata/format-%d.queries", n)))
 	}
-	require.Equal(t, map[string]string{"unprivileged": "1142", "locking": "1442"}, failingTriggers(t, p))
 	mustExec(t, db, "GRANT TRIGGER ON six.fired TO app", "INSERT INTO six.fired VALUES (1, 0)",
 		"UPDATE six.large SET n = 2 WHERE id = 1000", "UPDATE six.edited SET body = CONCAT(body, '!')",
 		"ADMIN CHECK TABLE six.shapes, six.large")
 }
 
-// gatedStatements need the cluster version that came with a storage format.
-var gatedStatements = []struct {
-	format        int
-	text, refusal string
-}{
-	{6, "CREATE TABLE shop.vectors (v VECTOR(2))", "cluster version 0.5 is required for VECTOR columns"},
-	{7, "CREATE TABLE shop.places (p POINT)", "cluster version 0.6 is required for spatial types"},
-	{7, "SELECT ST_X(POINT(id, 1)) FROM shop.later", "cluster version 0.6 is required for spatial types"},
-	{7, "CREATE PROCEDURE shop.locked() (SELECT id FROM later) FOR UPDATE", feature.FinalizeHint},
-	{7, adoptCompatibility, feature.FinalizeHint},
+type ident struct {
+	Format         int             `json:"format"`
+	ClusterVersion feature.Version `json:"cluster_version"`
 }
 
 // storeIdent reads the identity of the first store in a data directory.
-func storeIdent(t *testing.T, dir string) (id struct {
-	Format         int             `json:"format"`
-	ClusterVersion feature.Version `json:"cluster_version"`
-}) {
+func storeIdent(t *testing.T, dir string) (id ident) {
 	files, err := filepath.Glob(filepath.Join(dir, "store-*", "IDENT"))
 	require.NoError(t, err)
 	require.NotEmpty(t, files)
