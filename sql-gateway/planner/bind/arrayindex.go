@@ -33,7 +33,7 @@ func (c *clause) arrayCast(node ast.ExprNode) (*scalar.Expr, error) {
 //	3 MEMBER OF (t.tags)
 //	=>  3 MEMBER OF (t.tags) AND (SELECT SUM(1) FROM entries e WHERE e.handle = t.handle AND e.element IN (3)) > 0
 func (c *clause) multiValuedIndexCond(cond *scalar.Expr) (*scalar.Expr, error) {
-	if c.plan == nil || c.where != "where clause" || c.group != nil || cond.Kind != scalar.KindFunc || c.b.Materializing ||
+	if c.plan == nil || c.where != "where clause" || c.group != nil || cond.Kind != scalar.KindFunc || c.b.materializing ||
 		c.b.ignoresIndexes {
 		return nil, nil
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tidb/pkg/parser/test_driver"
 
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -21,6 +20,8 @@ type builder struct {
 	*scalar.Builder
 	// inDefinition is set for the expressions of a table.
 	inDefinition bool
+	// materializing is set while the query of a materialized view is bound. That must not depend on the tables' indexes.
+	materializing bool
 
 	ctx     *Context
 	depth   int
@@ -298,7 +299,7 @@ func Query(ctx *Context, stmt ast.ResultSetNode) (*Bound, error) {
 		countFoundRows(stmt, r.node)
 		b.callsLock = b.readsAndCallsLocker()
 		out, err := b.bound(r)
-		if err == nil && b.Has(compat.DeclaresResults) {
+		if err == nil {
 			b.declareResult(r)
 		}
 		return out, err

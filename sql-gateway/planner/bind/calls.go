@@ -6,7 +6,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -60,7 +59,7 @@ func (b *builder) warnOfEarlyCalls(s *ast.SelectStmt, from logical.Node) {
 }
 
 // checkEarlySubquery warns if it may matter that a subquery runs before the expression that it is part of. r is its plan, and at
-// its position. In MySQL mode, a subquery that may miss an assignment is refused.
+// its position. A subquery that may miss an assignment is refused.
 func (c *clause) checkEarlySubquery(sub ast.Node, r *rel, at position) error {
 	b := c.b
 	if b.vars == nil || c.inlinedEffect(r) != nil {
@@ -69,11 +68,7 @@ func (c *clause) checkEarlySubquery(sub ast.Node, r *rel, at position) error {
 	hasRows := c.where == "field list" && len(c.scope.sources) > 0
 	switch all := b.vars.find(); {
 	case all.writes != nil && usesOf(sub).readsFrom(all):
-		if scalar.ModeOf(b.ctx.Vars).Has(compat.RefusesEarlySubqueries) {
-			return sqlerr.NotSupported("a subquery in the %s that reads a variable that the statement assigns outside of it", c.where)
-		}
-		b.warn(mysql.ErrUnknown, "A subquery reads a variable that the statement assigns outside of it, and may not see the "+
-			"value of the current row; use a column, a window function or WITH RECURSIVE")
+		return sqlerr.NotSupported("a subquery in the %s that reads a variable that the statement assigns outside of it", c.where)
 	case b.Acts && (at.branch || hasRows && b.isIndependent(r.node)) && b.planChangesState(r.node):
 		b.warn(mysql.ErrUnknown, "A subquery with side effects runs before the expression that contains it, "+
 			"however often that needs its result")

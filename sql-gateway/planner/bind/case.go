@@ -10,7 +10,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -85,7 +84,7 @@ func (c *clause) caseMatch(subject, when *scalar.Expr) (*scalar.Expr, error) {
 			return nil, err
 		}
 	}
-	if subject.Type.Tp == column.TypeYear && scalar.EvalOf(when.Type) <= scalar.EvalString && c.b.Has(compat.PlainYears) {
+	if subject.Type.Tp == column.TypeYear && scalar.EvalOf(when.Type) <= scalar.EvalString && !c.b.Frozen {
 		var err error
 		if subject, err = c.b.Cast(subject, scalar.PlainNumberType(subject.Type)); err != nil {
 			return nil, err

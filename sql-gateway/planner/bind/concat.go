@@ -23,12 +23,7 @@ func (b *builder) concatType(f *logical.AggFunc) (*tipb.FieldType, error) {
 		// The function prints integers itself. With the order among its arguments, the stores can remove the duplicates.
 		if !sorts || scalar.EvalOf(arg.Type) != scalar.EvalInt || arg.Type.Tp == column.TypeBit {
 			var err error
-			if b.Frozen {
-				f.Args[i], err = b.As(arg, scalar.EvalString)
-			} else {
-				f.Args[i], err = b.AsText(arg)
-			}
-			if err != nil {
+			if f.Args[i], err = b.AsText(arg); err != nil {
 				return nil, err
 			}
 		}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
@@ -278,7 +277,7 @@ func (b *builder) view(guard *privilege.Guard, alias string, sc *scope) (logical
 		r = b.materializeVolatile(r, strings.ToLower(t.Name), sc)
 	}
 	merged := t.View.AlgorithmName() != "TEMPTABLE"
-	if !merged && b.Has(compat.RoundsTemptables) {
+	if !merged {
 		forgetExact(r.cols)
 	}
 	node, names, err := b.derived(r, alias, sc)

@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -120,7 +119,7 @@ func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {
 			return c.b.Function(name, args)
 		}
 	}
-	if name == ast.FindInSet && len(args) == 2 && args[1].Type.Tp == column.TypeSet && c.b.Has(compat.FindsInDefinition) {
+	if name == ast.FindInSet && len(args) == 2 && args[1].Type.Tp == column.TypeSet && !c.b.Frozen {
 		if direct, err := c.isTableColumn(n.Args[1]); err != nil {
 			return nil, err
 		} else if direct {

@@ -350,12 +350,10 @@ func (g *grouping) enter(f *logical.AggFunc, key string, ft *tipb.FieldType) *sc
 	switch {
 	case returnsArgument(f.Tp):
 		f.Out.InheritCoercion(f.Args[0])
-	case f.Tp == tipb.ExprType_GroupConcat && !g.b.Frozen: // GROUP_CONCAT prints some integers itself
+	case f.Tp == tipb.ExprType_GroupConcat: // GROUP_CONCAT prints some integers itself
 		isNumber := func(a *scalar.Expr) bool { return scalar.EvalOf(a.Type) != scalar.EvalString }
 		f.Out.MergeCoercions(slices.DeleteFunc(slices.Clone(f.Args), isNumber)...)
-	case f.Tp == tipb.ExprType_GroupConcat:
-		f.Out.Yields = !slices.ContainsFunc(f.Args, func(a *scalar.Expr) bool { return a.Coercion <= 2 && !a.Yields })
-	case scalar.EvalOf(ft) == scalar.EvalString && !g.b.Frozen: // the bytes of BIT_OR count as a literal
+	case scalar.EvalOf(ft) == scalar.EvalString: // the bytes of BIT_OR count as a literal
 		f.Out.Coercion = 4
 	}
 	g.funcs[key] = f

@@ -6,7 +6,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
@@ -75,8 +74,7 @@ func (t *jsonTableBuilder) column(c dialect.JSONColumn) (*logical.JSONColumn, er
 				return nil, err
 			}
 		}
-		recodes := t.b.Has(compat.RecodesDefinitions)
-		if ft, err = schema.DeclaredType(c.Name, c.Type, text.Charset, value.CollationName(text.Collate), recodes); err != nil {
+		if ft, err = schema.DeclaredType(c.Name, c.Type, text.Charset, value.CollationName(text.Collate), true); err != nil {
 			return nil, err
 		}
 		if column.IsGeometry(ft) {

@@ -55,9 +55,9 @@ func Definition(ctx *Context, view *schema.Table) (*Bound, error) {
 
 // definition binds the query of a materialized view, and marks it for the rule that reads the stored rows instead.
 func (b *builder) definition(view *schema.Table, query ast.ResultSetNode) (*rel, error) {
-	full, in, frozen := b.fullGroupBy, b.Materializing, b.Frozen
-	defer func() { b.fullGroupBy, b.Materializing, b.Frozen = full, in, frozen }()
-	b.Materializing, b.Frozen = true, !view.View.Materialized.QueryCollations
+	full, in := b.fullGroupBy, b.materializing
+	defer func() { b.fullGroupBy, b.materializing = full, in }()
+	b.materializing = true
 	b.fullGroupBy = false // it was checked under the definition's SQL mode
 	r, err := b.query(query, nil, nil)
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -114,7 +113,7 @@ func (b *builder) placeAggregated(function tipb.ExprType, args []ast.ExprNode) {
 		case !b.ctx.isUntyped(arg):
 		case returnsArgument(function) || function == tipb.ExprType_GroupConcat:
 			b.ctx.aggregate(arg)
-		case (function == tipb.ExprType_Sum || function == tipb.ExprType_Avg) && b.Has(compat.WidensParameters):
+		case function == tipb.ExprType_Sum || function == tipb.ExprType_Avg:
 			b.ctx.passPlace(arg, place{ft: scalar.RealType(), keepsDecimal: true})
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -35,11 +34,11 @@ func (c *clause) between(n *ast.BetweenExpr) (*scalar.Expr, error) {
 	})
 }
 
-// convertJSONBounds converts JSON among the operands of BETWEEN, in MySQL mode: to a number beside one, and otherwise to text.
+// convertJSONBounds converts JSON among the operands of BETWEEN: to a number beside one, and otherwise to text.
 func (b *builder) convertJSONBounds(operands []*scalar.Expr) (err error) {
 	isNumber := func(e *scalar.Expr) bool { return e.Type.Tp != column.TypeNull && scalar.IsNumeric(e.Type) }
 	for i, e := range operands {
-		if scalar.EvalOf(e.Type) != scalar.EvalJSON || !b.Has(compat.ConvertsJSONBounds) {
+		if scalar.EvalOf(e.Type) != scalar.EvalJSON || b.Frozen {
 			continue
 		}
 		if slices.ContainsFunc(operands, isNumber) {

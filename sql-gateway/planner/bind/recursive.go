@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -117,11 +116,10 @@ func (b *builder) recursiveType(ft *tipb.FieldType) *tipb.FieldType {
 }
 
 // declaredType returns the type that tables and views copy from a column, which is that of the seed, or nil for recursiveType.
-// Computed integers are BIGINT. Outside MySQL mode, copies keep the room for longer strings and decimals.
+// Computed integers are BIGINT.
 func (b *builder) declaredType(ft *tipb.FieldType, f logical.Field) *tipb.FieldType {
 	isInteger := scalar.EvalOf(ft) == scalar.EvalInt
-	if ft.Tp == column.TypeNull || isInteger && ft.Tp == column.TypeLongLong && f.Declared == nil ||
-		!isInteger && !b.Has(compat.DeclaresSeeds) {
+	if ft.Tp == column.TypeNull || isInteger && ft.Tp == column.TypeLongLong && f.Declared == nil {
 		return nil
 	}
 	return scalar.Nullable(cmp.Or(f.Declared, ft))

@@ -13,7 +13,7 @@ import (
 )
 
 // In MySQL, a computed value has no declaration but its class and its length. These decide the type that a client is told, and
-// that of a new table's column. This file applies that rule to the result of a query, in MySQL mode.
+// that of a new table's column. This file applies that rule to the result of a query.
 
 // declareResult completes the fields of a statement's result.
 func (b *builder) declareResult(r *rel) {

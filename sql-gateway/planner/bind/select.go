@@ -171,7 +171,7 @@ func (q *selectBuilder) expand() error {
 // inViewDefinition reports whether the query of a view is being bound, to read or to create the view. There the text of an
 // expression is its alias, however long it is.
 func (b *builder) inViewDefinition() bool {
-	return b.viewQuery != nil || b.Materializing || b.ctx.NewView != nil
+	return b.viewQuery != nil || b.materializing || b.ctx.NewView != nil
 }
 
 // Limits of a result's columns, as many as the protocol can count for a prepared statement, and of their aliases, in characters.

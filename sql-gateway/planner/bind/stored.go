@@ -66,10 +66,8 @@ func (c *clause) storedCall(n *ast.FuncCallExpr, unknown error) (*scalar.Expr, e
 	if err != nil {
 		return nil, err
 	}
-	if !c.b.Frozen { // a parameter receives the hidden digits of a quotient
-		for i, a := range args {
-			args[i] = c.b.ExactQuotient(a)
-		}
+	for i, a := range args { // a parameter receives the hidden digits of a quotient
+		args[i] = c.b.ExactQuotient(a)
 	}
 	defer c.b.ctx.actAsDefiner()()
 	if slices.ContainsFunc(args, func(a *scalar.Expr) bool { return a.Hex }) {

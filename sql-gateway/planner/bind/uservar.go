@@ -56,11 +56,8 @@ const insertIDVar = "LAST_INSERT_ID"
 // variableUses counts the reads and assignments of each user variable, and of insertIDVar.
 type variableUses struct{ reads, writes map[string]int }
 
-// useKey is the key of a user variable in variableUses. Names that are equal in any mode count as one, which is always safe.
+// useKey is the key of a user variable in variableUses and userVars.types.
 func useKey(name string) string { return compat.MySQL.FoldName(name) }
-
-// typeKey is the key of a user variable in userVars.types.
-func (b *builder) typeKey(name string) string { return scalar.ModeOf(b.ctx.Vars).FoldName(name) }
 
 func usesOf(n ast.Node) *variableUses {
 	u := new(variableUses)
@@ -113,7 +110,7 @@ func (u *variableUses) visit(n ast.Node) {
 
 // varType returns the type inferred so far for a variable that the statement assigns.
 func (b *builder) varType(name string) *tipb.FieldType {
-	if ft := b.vars.types[b.typeKey(name)]; ft != nil {
+	if ft := b.vars.types[useKey(name)]; ft != nil {
 		return ft
 	}
 	ft := scalar.IntType() // NULL fits into every type
@@ -123,7 +120,7 @@ func (b *builder) varType(name string) *tipb.FieldType {
 	if b.vars.types == nil {
 		b.vars.types = map[string]*tipb.FieldType{}
 	}
-	b.vars.types[b.typeKey(name)] = ft
+	b.vars.types[useKey(name)] = ft
 	return ft
 }
 
@@ -150,7 +147,7 @@ func (b *builder) varClass(ft *tipb.FieldType) *tipb.FieldType {
 func (c *clause) assign(name string, e *scalar.Expr) (*scalar.Expr, error) {
 	was := c.b.varType(name)
 	if wide := wider(was, c.b.varClass(e.Type)); wide != was {
-		c.b.vars.types[c.b.typeKey(name)], c.b.vars.widened = wide, true
+		c.b.vars.types[useKey(name)], c.b.vars.widened = wide, true
 	}
 	exact := c.b.ExactQuotient(e)
 	set, err := c.b.AssignVar(name, exact)

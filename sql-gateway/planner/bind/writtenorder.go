@@ -5,7 +5,6 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -19,9 +18,6 @@ import (
 // MySQL, too, evaluates a condition earlier if it searches an index by it, or in a join. Those stay apart.
 func (b *builder) inWrittenOrder(n logical.Node, conds []*scalar.Expr) []*scalar.Expr {
 	if !b.Acts || !slices.ContainsFunc(conds, assignsVariable) {
-		return conds
-	}
-	if !scalar.ModeOf(b.ctx.Vars).Has(compat.AssignsInOrder) {
 		return conds
 	}
 	scans, _ := sourceScans(n, true)

@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // Context is what expressions are built with.
@@ -29,11 +28,9 @@ type Builder struct {
 	Ctx      *Context
 	nextID   int
 	ConnType *tipb.FieldType // of string literals
-	// Frozen is TextSettings.Frozen.
+	// Frozen selects schema.FrozenRules, by which gateways of 0.8.0 compute the expressions of tables. Both releases write the same
+	// indexes during a rolling upgrade. Release 0.10 deletes this field and every branch on it.
 	Frozen bool
-	// Materializing is true while the query of a materialized view is bound. That must depend neither on the tables' indexes nor
-	// on the compatibility mode.
-	Materializing bool
 	// Acts: there are expressions with effects, see Expr.HasEffect.
 	Acts bool
 	// BeyondMySQL is set if the statement has names or operands that MySQL refuses before it runs. See schema.View.BeyondMySQL.
@@ -72,12 +69,6 @@ func (b *Builder) UseCollation(name string) (restore func()) {
 	b.ConnType = &inner
 	b.setCollation(name)
 	return func() { b.ConnType = outer }
-}
-
-// Has reports whether a difference of the session's mode applies. None does to stored values, which must keep their meaning when a
-// cluster changes its mode.
-func (b *Builder) Has(d *compat.Difference) bool {
-	return !b.Frozen && !b.Materializing && ModeOf(b.Ctx.Vars).Has(d)
 }
 
 // NewColumn makes a column; without a name it gets a number.

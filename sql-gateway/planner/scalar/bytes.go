@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -81,9 +80,9 @@ func (b *Builder) inCharset(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	return e, nil
 }
 
-// Recoded is inCharset for a string that is mixed with others outside of a function call. It applies only in MySQL mode.
+// Recoded is inCharset for a string that is mixed with others outside of a function call.
 func (b *Builder) Recoded(e *Expr, ft *tipb.FieldType) (*Expr, error) {
-	if IsBinaryString(e.Type) == IsBinaryString(ft) || !b.Has(compat.RecodesOperands) {
+	if IsBinaryString(e.Type) == IsBinaryString(ft) {
 		return e, nil
 	}
 	return b.inCharset(e, ft)

@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -220,23 +219,22 @@ func (b *Builder) Compare(op CmpOp, l, r *Expr) (*Expr, error) {
 	return b.compareAs(op, l, r, et)
 }
 
-// BesideColumn converts the other operand of a comparison operator. In MySQL mode, a literal date beside a TIME column is its time
+// BesideColumn converts the other operand of a comparison operator. A literal date beside a TIME column is its time
 // of day. Beside any other date, such as NOW(), the TIME is one of the current day. See also TimeBesideText.
 func (b *Builder) BesideColumn(col, e *Expr) (*Expr, error) {
-	if col.IsCol() && EvalOf(col.Type) == EvalDuration && e.IsConst() && EvalOf(e.Type) == EvalTime && !e.hasVariable() &&
-		b.Has(compat.ComparesTimeOfDay) {
+	if col.IsCol() && EvalOf(col.Type) == EvalDuration && e.IsConst() && EvalOf(e.Type) == EvalTime && !e.hasVariable() && !b.Frozen {
 		return b.As(e, EvalDuration)
 	}
 	return b.TimeBesideText(e, col)
 }
 
-// TimeBesideText converts a TIME that is compared only with texts to text, in MySQL mode. A column beside a constant that spells a
+// TimeBesideText converts a TIME that is compared only with texts to text. A column beside a constant that spells a
 // time remains a TIME.
 func (b *Builder) TimeBesideText(e *Expr, others ...*Expr) (*Expr, error) {
 	keepsTime := func(o *Expr) bool {
 		return EvalOf(o.Type) != EvalString || o.Type.Tp == column.TypeNull || e.IsCol() && o.IsConst() && o.Is(spellsDuration)
 	}
-	if EvalOf(e.Type) != EvalDuration || !b.Has(compat.ComparesTimeAsText) || slices.ContainsFunc(others, keepsTime) {
+	if EvalOf(e.Type) != EvalDuration || b.Frozen || slices.ContainsFunc(others, keepsTime) {
 		return e, nil
 	}
 	return b.AsText(e)

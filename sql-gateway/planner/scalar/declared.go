@@ -8,7 +8,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // MySQL declares a parameter or user variable before it knows the value, and so gives it the widest type of its class. In MySQL
@@ -21,10 +20,9 @@ const (
 	UserVariableLength = 1<<24 - 1
 )
 
-// WithLength raises the length of a constant string's type, in MySQL mode. Other expressions are unchanged.
+// WithLength raises the length of a constant string's type. Other expressions are unchanged.
 func (b *Builder) WithLength(e *Expr, length int) *Expr {
-	if EvalOf(e.Type) != EvalString || e.Type.Tp == column.TypeNull || IsEnumSet(e.Type) || isVector(e) || isGeometry(e) ||
-		!b.Has(compat.DeclaresResults) {
+	if EvalOf(e.Type) != EvalString || e.Type.Tp == column.TypeNull || IsEnumSet(e.Type) || isVector(e) || isGeometry(e) {
 		return e
 	}
 	out, ft := *e, *e.Type
@@ -51,8 +49,7 @@ func (e *Expr) HasFullScale() bool { return e.fullScale && EvalOf(e.Type) == Eva
 
 // ScaledLike gives e, which has just been computed from args, the full scale if one of them has an open scale.
 func (b *Builder) ScaledLike(e *Expr, args ...*Expr) *Expr {
-	if EvalOf(e.Type) != EvalDecimal || !slices.ContainsFunc(args, func(a *Expr) bool { return a.openScale }) ||
-		!b.Has(compat.PadsParameters) {
+	if EvalOf(e.Type) != EvalDecimal || !slices.ContainsFunc(args, func(a *Expr) bool { return a.openScale }) {
 		return e
 	}
 	out := *b.ExactQuotient(e)
@@ -80,7 +77,7 @@ func (b *Builder) WithDeclaredDigits(e *Expr) (*Expr, error) {
 		}
 		ft := StringType(DisplayLen(text.Type)+len(zeros), text.Type)
 		return b.Call(tipb.ScalarFuncSig_Concat, "concat", ft, text, b.TextConst(zeros))
-	case !e.isClientMarker() || !isTemporal(e.Type) || !b.Has(compat.PadsTimes):
+	case !e.isClientMarker() || !isTemporal(e.Type):
 		return e, nil
 	case EvalOf(e.Type) == EvalDuration:
 		return b.Cast(e, DurationType(MaxFsp))
@@ -88,10 +85,10 @@ func (b *Builder) WithDeclaredDigits(e *Expr) (*Expr, error) {
 	return b.Cast(e, TimeType(e.Type.Tp, MaxFsp))
 }
 
-// withOpaqueType gives computed bytes the type that JSON records for their length in MySQL mode.
+// withOpaqueType gives computed bytes the type that JSON records for their length.
 func (b *Builder) withOpaqueType(e *Expr) *Expr {
 	if e.IsCol() || e.Type.Tp != column.TypeLongBlob || !IsBinaryString(e.Type) || e.Type.Flen < 1<<16 || e.Type.Flen >= 1<<24 ||
-		!b.Has(compat.MediumBlobsInJSON) {
+		b.Frozen {
 		return e
 	}
 	out, ft := *e, *e.Type

@@ -107,7 +107,7 @@ type Expr struct {
 	Yields bool
 	// openScale: MySQL declares 30 fraction digits for the number, so a quotient of it shows all computed digits. See WithOpenScale.
 	openScale bool
-	// fullScale: the number is also printed with them. It implies openScale, and is set only in MySQL mode. See ScaledLike.
+	// fullScale: the number is also printed with them. It implies openScale. See ScaledLike.
 	fullScale bool
 	// storedResult is the result of IsStoredResult.
 	storedResult bool

@@ -7,7 +7,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -87,7 +86,7 @@ func nullIf(b *Builder, _ string, a []*Expr) (*Expr, error) {
 		return nil, err
 	}
 	out, err := b.CaseOf([]*Expr{eq, NullConst(), a[0]})
-	if err != nil || !isTemporal(out.Type) || !b.Has(compat.ReturnsText) {
+	if err != nil || !isTemporal(out.Type) || b.Frozen {
 		return out, err
 	}
 	if out, err = b.CastTo(out, timeTextType(b.naturalType(out, EvalString))); err != nil {
@@ -136,7 +135,7 @@ func extreme(sigs sigFamily) makeFn {
 		// Of equal strings, the signatures return the first. MySQL's GREATEST returns the last.
 		isString := func(e *Expr) bool { return EvalOf(e.Type) == EvalString }
 		if sigs == greatestSigs && slices.ContainsFunc(a, isString) && !IsBinaryString(like) &&
-			!slices.ContainsFunc(a, (*Expr).HasEffect) && b.Has(compat.PrefersLast) {
+			!slices.ContainsFunc(a, (*Expr).HasEffect) && !b.Frozen {
 			slices.Reverse(a)
 		}
 		return b.family(name, sigs, a)
@@ -209,7 +208,7 @@ func (b *Builder) family(name string, sigs sigFamily, a []*Expr) (*Expr, error) 
 	if sig == 0 {
 		return nil, sqlerr.NotSupported("%s of this type", name)
 	}
-	if sigs == coalesceSigs && b.Has(compat.CoalescesNotNull) &&
+	if sigs == coalesceSigs && !b.Frozen &&
 		slices.ContainsFunc(a, func(e *Expr) bool { return NotNull(e.Type) }) {
 		ft = WithFlag(ft, column.FlagNotNull, 0)
 	}

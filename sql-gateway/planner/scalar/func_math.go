@@ -5,7 +5,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 func mathFunctions() map[string]fnDef {
@@ -172,7 +171,7 @@ func shownReal(digits int) *tipb.FieldType {
 // roundDecimal builds ROUND or TRUNCATE of a decimal. One with an open scale has as many digits as are asked for.
 func (b *Builder) roundDecimal(sig tipb.ScalarFuncSig, name string, e, digits *Expr, carry int) (_ *Expr, err error) {
 	isLiteral := digits.IsConst() && !digits.IsNull() && !digits.hasVariable()
-	if isLiteral && e.openScale && b.Has(compat.PadsParameters) {
+	if isLiteral && e.openScale {
 		if e, err = b.CastTo(e, withDigits(e.Type, int(digits.Value().Int64()))); err != nil {
 			return nil, err
 		}
@@ -187,7 +186,7 @@ func (b *Builder) roundDecimal(sig tipb.ScalarFuncSig, name string, e, digits *E
 // roundedShape is the type of the decimal e rounded to digits. Rounding adds no fraction digits to those that e is computed with.
 func (b *Builder) roundedShape(e, digits *Expr, carry int) *tipb.FieldType {
 	p, s := DecimalShape(e.Type)
-	if !digits.IsConst() || digits.IsNull() || digits.hasVariable() && b.Has(compat.PadsParameters) {
+	if !digits.IsConst() || digits.IsNull() || digits.hasVariable() {
 		return DecimalType(p+carry, s)
 	}
 	to := int(min(max(digits.Value().Int64(), 0), int64(column.Scale(b.ExactQuotient(e).Type))))
@@ -215,7 +214,7 @@ func ceilOrFloor(b *Builder, name string, a []*Expr) (*Expr, error) {
 		return b.Call(s[0], name, RealType(), e)
 	case EvalDecimal:
 		p, scale := DecimalShape(e.Type)
-		if p-scale+1 < 18 && !(e.HasOpenScale() && b.Has(compat.PadsParameters)) {
+		if p-scale+1 < 18 && !e.HasOpenScale() {
 			return b.Call(s[1], name, IntType(), e)
 		}
 		return b.Call(s[2], name, DecimalType(p-scale+1, 0), e)

@@ -31,10 +31,10 @@ func otherFunctions() map[string]fnDef {
 		"uncompress":          fixed("s", tipb.ScalarFuncSig_Uncompress, binaryOf(maxBlobLen)),
 		"uncompressed_length": fixed("s", tipb.ScalarFuncSig_UncompressedLength, IntType),
 		"charset": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
-			return b.TextFrom(FromDescription, ModeOf(b.Ctx.Vars).Charset(cmp.Or(b.describedType(a[0]).Charset, "binary"))), nil
+			return b.TextFrom(FromDescription, b.spelled(cmp.Or(b.describedType(a[0]).Charset, "binary"))), nil
 		}},
 		"collation": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
-			return b.TextFrom(FromDescription, ModeOf(b.Ctx.Vars).Charset(collationName(b.describedType(a[0]).Collate))), nil
+			return b.TextFrom(FromDescription, b.spelled(collationName(b.describedType(a[0]).Collate))), nil
 		}},
 		"coercibility": {"x", func(b *Builder, _ string, a []*Expr) (*Expr, error) { return IntConst(coercibility(a[0])), nil }},
 		"convert": {"xs", func(b *Builder, _ string, a []*Expr) (*Expr, error) {
@@ -127,6 +127,14 @@ func (b *Builder) ConvertUsing(origin Origin, e *Expr, charset string) (*Expr, e
 		return nil, err
 	}
 	return like.Apply(e), nil
+}
+
+// spelled returns the name of a character set or a collation as MySQL spells it.
+func (b *Builder) spelled(name string) string {
+	if b.Frozen {
+		return name
+	}
+	return compat.MySQL.Charset(name)
 }
 
 // ModeOf returns the session's compatibility mode, or compat.None if vars is nil.

@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/feature"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -105,7 +104,7 @@ func (b *Builder) castGeometry(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	if EvalOf(ft) != EvalJSON {
 		return nil, sqlerr.New(mysql.ErrWrongArguments, "a function or operator: a geometry is not a number or a time")
 	}
-	if b.Has(compat.OmitsReferenceSystem) { // MySQL 8.4 omits the reference system
+	if !b.Frozen { // MySQL 8.4 omits the reference system
 		return b.spatialCall("st_asgeojson", []*Expr{e})
 	}
 	return b.spatialCall("st_asgeojson", []*Expr{e, IntConst(math.MaxInt32), IntConst(spatial.WithLongCRS)})

@@ -9,7 +9,6 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -178,10 +177,10 @@ func amount(sig tipb.ScalarFuncSig) makeFn {
 	}
 }
 
-// quote is QUOTE. In MySQL mode, it makes text of a binary string, whose bytes must then be valid UTF-8.
+// quote is QUOTE. It makes text of a binary string, whose bytes must then be valid UTF-8.
 func quote(b *Builder, name string, a []*Expr) (*Expr, error) {
 	ft := b.sizedText(lenAtLeast(len("NULL"), lenEscaped(2)), a)
-	if like := b.CollationOf(FromConnection).Type; IsBinaryString(ft) && like.Charset == binText.Charset && b.Has(compat.ReturnsText) {
+	if like := b.CollationOf(FromConnection).Type; IsBinaryString(ft) && like.Charset == binText.Charset && !b.Frozen {
 		ft = StringType(DisplayLen(ft), like)
 	}
 	return b.Call(tipb.ScalarFuncSig_Quote, name, ft, a...)
@@ -208,7 +207,7 @@ func weightString(b *Builder, name string, a []*Expr) (*Expr, error) {
 				return nil, err
 			}
 		}
-		if b.Has(compat.PadsByCollation) {
+		if !b.Frozen {
 			var err error
 			if args, err = b.withoutSpacePadding(args[0], a[2], args[0] != text); err != nil {
 				return nil, err

@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 func dateOnly() *tipb.FieldType { return TimeType(column.TypeDate, 0) }
@@ -244,7 +243,7 @@ func timeDiff(b *Builder, name string, a []*Expr) (*Expr, error) {
 		fsp = max(fsp, b.FspFor(e))
 		switch {
 		case isTemporal(e.Type):
-		case IsNumeric(e.Type) && e.Type.Tp != column.TypeYear && EvalOf(a[1-i].Type) == EvalTime && b.Has(compat.ReadsNumbersAsDates):
+		case IsNumeric(e.Type) && e.Type.Tp != column.TypeYear && EvalOf(a[1-i].Type) == EvalTime && !b.Frozen:
 			a[i], err = b.subtractedDate(e)
 		default:
 			a[i], err = b.timeText(e)
@@ -297,7 +296,7 @@ const textWithClock = `[0-9]{8}[^0-9]*[0-9]|[0-9]T[0-9]|([0-9]+[^0-9]+){3}[0-9]`
 // subtracts no others. It returns nil if there is nothing to check.
 func (b *Builder) sameDateKind(pair []*Expr) (_ *Expr, err error) {
 	isDate := func(e *Expr) bool { return EvalOf(e.Type) == EvalTime || e.IsConst() && IsDatetimeText(e) }
-	if !b.Has(compat.SubtractsLikeDates) || !slices.ContainsFunc(pair, isDate) {
+	if b.Frozen || !slices.ContainsFunc(pair, isDate) {
 		return nil, nil
 	}
 	var hasClock [2]*Expr

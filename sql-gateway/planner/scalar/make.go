@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -182,7 +181,7 @@ func (b *Builder) CastTo(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 		ft = Nullable(ft)
 	}
 	out, err := b.Cast(e, ft)
-	if err == nil && to == EvalDecimal && e.openScale && b.Has(compat.PadsParameters) {
+	if err == nil && to == EvalDecimal && e.openScale {
 		out.openScale, out.fullScale = true, e.fullScale
 	}
 	if err == nil && to == EvalString && from == EvalString && out != e {
@@ -214,7 +213,7 @@ func (b *Builder) Cast(e *Expr, ft *tipb.FieldType) (*Expr, error) {
 	if from == EvalDuration && to == EvalTime {
 		return b.today(e, ft)
 	}
-	if from == EvalDecimal && to == EvalJSON && b.Has(compat.ExactJSONQuotient) { // stored expressions keep the displayed digits
+	if from == EvalDecimal && to == EvalJSON && !b.Frozen {
 		e = b.ExactQuotient(e)
 	}
 	if to == EvalJSON && e.Type.Flag&column.FlagIsBoolean != 0 && (e.IsCol() || e.Name == "case") {

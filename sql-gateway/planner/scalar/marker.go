@@ -10,7 +10,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // MarkerKind is the meaning of the ? markers of a statement, which decides their types.
@@ -44,7 +43,7 @@ func (b *Builder) markerConst(kind MarkerKind, d datum.Datum, ft *tipb.FieldType
 		e.openScale = true
 	case kind == ClientMarkers && d.Kind() == datum.Bytes && !IsBinaryString(e.Type):
 		like := b.CollationOf(FromConnection).Type
-		if IsBinaryString(like) && isTranscoded(e.Type) && b.Has(compat.RecodesBinaryNames) {
+		if IsBinaryString(like) && isTranscoded(e.Type) {
 			break // d is not the bytes of this text
 		}
 		if like.Charset == e.Type.Charset || charset.Find(like.Charset).Has(d.Bytes()) { // a variable may have other characters
@@ -91,7 +90,7 @@ func (b *Builder) UserVariable(d datum.Datum, ft *tipb.FieldType) *Expr {
 		return declaredConst(d, ft)
 	}
 	e := b.ConstOf(d, ft)
-	if d.Kind() == datum.Bytes && IsBinaryString(e.Type) && !isVector(e) && !isGeometry(e) && b.Has(compat.MediumBlobsInJSON) {
+	if d.Kind() == datum.Bytes && IsBinaryString(e.Type) && !isVector(e) && !isGeometry(e) {
 		e.Type.Tp = column.TypeMedBlob // JSON records this; ConstOf has made the type
 	}
 	return e
@@ -149,7 +148,7 @@ func (b *Builder) convertMarker(e *Expr, place *tipb.FieldType) (*Expr, error) {
 	case IsBinaryString(place) && e.isStringMarker() && !column.IsVector(place) && !column.IsGeometry(place):
 		return TextCollation{Coercion: e.Coercion, Yields: true}.Apply(markerAsBytes(e)), nil // see MarkerAsText
 	case class == EvalString && !IsBinaryString(place) && e.isStringMarker() && IsBinaryString(e.Type) &&
-		IsBinaryString(b.ConnType) && b.Has(compat.RecodesBinaryNames):
+		IsBinaryString(b.ConnType):
 		return WithCoercion(e, b.CollationOf(FromNumber).Coercion), nil // it takes the collation even of a constant
 	case class == EvalString && EvalOf(e.Type) == EvalString && e.Type.Charset == place.Charset:
 		return recollate(e, place), nil // FIELD compares in the collation of its first argument
@@ -201,7 +200,7 @@ func (b *Builder) numberAsTime(e *Expr, place *tipb.FieldType) (t *Expr, err err
 		return b.As(e, EvalDuration)
 	case e.Is(isZero):
 		return e, nil
-	case (place.Tp == column.TypeDate || b.Has(compat.ReadsNumbersAsDates)) && e.Is(isShort):
+	case e.Is(isShort):
 		t, err = b.CastTo(e, dateOnly())
 	default:
 		t, err = b.As(e, EvalTime)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // Drivers disagree on the wire type of a string: some send bytes as text, and others text as bytes. Many send times as text too.
@@ -37,7 +36,7 @@ func (b *Builder) MarkerAsText(e *Expr) *Expr {
 // binary: it may be a vector or a geometry, and collations ignore them.
 func (b *Builder) ForwardedMarker(e *Expr) *Expr {
 	isControl := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
-	if !e.isStringMarker() || !IsBinaryString(e.Type) || !b.Has(compat.ForwardsText) ||
+	if !e.isStringMarker() || !IsBinaryString(e.Type) ||
 		e.Is(func(d datum.Datum) bool { return bytes.ContainsFunc(d.Bytes(), isControl) }) {
 		return e
 	}
@@ -47,7 +46,7 @@ func (b *Builder) ForwardedMarker(e *Expr) *Expr {
 // hasWidestType reports whether e is a parameter, or a variable with a string. MySQL does not look at their values to choose the
 // type of a function.
 func (b *Builder) hasWidestType(e *Expr) bool {
-	return (e.isClientMarker() || e.IsConst() && e.Yields && e.Coercion == 2 && e.hasVariable()) && b.Has(compat.WidensParameters)
+	return e.isClientMarker() || e.IsConst() && e.Yields && e.Coercion == 2 && e.hasVariable()
 }
 
 // LikePeers gives a string parameter the coercibility of the peer whose collation it has taken. Other expressions are unchanged.
@@ -85,9 +84,9 @@ func markerAsBytes(e *Expr) *Expr {
 }
 
 // BitOperand is the operand of a bit operation that has no other to take its type from. MySQL reads a string parameter as bytes
-// there, and TiDB as a number.
+// there.
 func (b *Builder) BitOperand(e *Expr) *Expr {
-	if e = withOwnLength(e); e.isStringMarker() && b.Has(compat.ReadsBitsAsBytes) {
+	if e = withOwnLength(e); e.isStringMarker() {
 		return markerAsBytes(e)
 	}
 	return e
@@ -106,10 +105,10 @@ func (b *Builder) MarkerAsDate(e *Expr) *Expr {
 	return e
 }
 
-// MarkerAsClock is MarkerAsDate for a function that returns parts of the time of day. In MySQL mode, a number too is a date if
+// MarkerAsClock is MarkerAsDate for a function that returns parts of the time of day. A number too is a date if
 // it spells one.
 func (b *Builder) MarkerAsClock(e *Expr) *Expr {
-	if !e.isClientMarker() || e.IsNull() || !IsNumeric(e.Type) || !b.Has(compat.ReadsNumbersAsDates) {
+	if !e.isClientMarker() || e.IsNull() || !IsNumeric(e.Type) {
 		return b.MarkerAsDate(e)
 	}
 	if date, err := b.As(e, EvalTime); err == nil && date.IsConst() && !date.IsNull() {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -37,7 +36,7 @@ const (
 	FromJSONTable
 	// FromTimeVariable is a time that a user variable holds.
 	FromTimeVariable
-	// FromCondition is an item of GET DIAGNOSTICS in MySQL mode.
+	// FromCondition is an item of GET DIAGNOSTICS.
 	FromCondition
 	// FromFile is a field that LOAD DATA assigns to a user variable.
 	FromFile
@@ -50,8 +49,7 @@ const (
 type TextSettings struct {
 	Connection *tipb.FieldType
 	Vars       Vars // may be nil
-	// Frozen selects the rules of release 0.6.0, by which the values and index entries of tables, and older materialized views,
-	// are stored. They must never change.
+	// Frozen is Builder.Frozen.
 	Frozen bool
 }
 
@@ -145,14 +143,14 @@ func (s TextSettings) ofServer(origin Origin) (TextCollation, error) {
 	return out, err
 }
 
-// ofFile is utf8mb4, unless the statement names another character set in MySQL mode.
+// ofFile is utf8mb4, unless the statement names another character set.
 func (s TextSettings) ofFile(set string) (TextCollation, error) {
 	out := TextCollation{Coercion: 2, Yields: true}
 	if id, ok := CollationID(s.variable("collation_database")); ok && set == "" && value.CharsetOf(id) == binText.Charset {
 		out.Type = &tipb.FieldType{Collate: id, Charset: binText.Charset}
 		return out, nil
 	}
-	if set == "" || !ModeOf(s.Vars).Has(compat.KeepsFileCharset) {
+	if set == "" {
 		set = binText.Charset
 	}
 	var err error

@@ -8,7 +8,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // CastToYear builds CAST(e AS YEAR). As in MySQL, the result prints and compares as a plain integer.
@@ -64,5 +63,5 @@ func (b *Builder) factorOfYear(e, other *Expr) *Expr {
 
 // takesShortYears reports whether a two-digit constant that is compared with e is a year. In MySQL, it is only beside a column.
 func (b *Builder) takesShortYears(e *Expr) bool {
-	return e.Type.Tp == column.TypeYear && (e.IsCol() && !e.Col.Variable || !b.Has(compat.PlainYears))
+	return e.Type.Tp == column.TypeYear && (e.IsCol() && !e.Col.Variable || b.Frozen)
 }
