@@ -7,6 +7,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 )
@@ -98,9 +99,10 @@ func divPrecisionIncrement(dag *tipb.DAGRequest) int {
 
 // DecodeDAG reads an encoded request, within the bounds that an endpoint keeps.
 func DecodeDAG(data []byte) (*tipb.DAGRequest, error) {
-	dag := new(tipb.DAGRequest)
-	if err := decodeRequest(data, dagType, "DAG", dag); err != nil {
+	plan := new(tipb.DAGRequest)
+	if err := decodeRequest(data, dagType, "DAG", plan); err != nil {
 		return nil, err
 	}
-	return dag, nil
+	dag.ResolveCollations(plan, data, plan.Flags)
+	return plan, nil
 }

@@ -166,6 +166,7 @@ func (p *dagPlan) replace(varying []encodedExecutor) bool {
 		if err != nil || e.Tp != old.Tp || e.GetParentIdx() != old.GetParentIdx() {
 			return false
 		}
+		dag.ResolveCollations(e, v.data, p.dag.Flags)
 		p.dag.Executors[v.index] = e
 	}
 	return p.resolve() == nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/chunk"
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 )
 
 // Broadcast is a small build side that the joins of many operator trees share: the trees that run the same plan over
@@ -106,8 +107,23 @@ func WithGiven(given []*Broadcast, leaf func(*tipb.Executor) (Operator, error)) 
 		}
 		b := given[0]
 		given = given[1:]
-		return b.Source(), nil
+		return &broadcastSource{Operator: NewValues(b.fieldsAs(e.ExchangeReceiver), b.batches...), of: b}, nil
 	}
+}
+
+// fieldsAs returns the types of the rows in the plan that has r. Rows come from another process with public IDs of collations.
+func (b *Broadcast) fieldsAs(r *tipb.ExchangeReceiver) []*tipb.FieldType {
+	planned := r.GetFieldTypes()
+	if len(planned) != len(b.fields) {
+		return b.fields
+	}
+	fields := slices.Clone(b.fields)
+	for i, ft := range planned {
+		if ft.GetCollate() == value.Superseded0900 {
+			fields[i] = ft
+		}
+	}
+	return fields
 }
 
 // tableFor is the table for a join in the caller's goroutine. If there is none yet, it is made of what side reads. A request

@@ -32,6 +32,9 @@ func CollatorByID(id int32) (Collator, error) {
 	if id >= 0 {
 		return binaryCollator{}, nil
 	}
+	if id == Superseded0900 {
+		return superseded0900, nil
+	}
 	c, ok := collationsByID[-id]
 	if !ok {
 		return nil, Errorf(CodeUnknownCollation, "Unknown collation: '%s'", CollationName(-id))
@@ -69,6 +72,7 @@ var collationsByID, collationsByName = func() (map[int32]*Collation, map[string]
 		c := &collations[i]
 		ids[c.ID], names[c.Name] = c, c
 	}
+	ids[-Superseded0900] = ids[-Current0900]
 	return ids, names
 }()
 

@@ -54,7 +54,7 @@ func contractionsOf(c Collator) (list []string) {
 }
 
 func TestKeysAndComparisonsMatchPlainKeys(t *testing.T) {
-	for _, collation := range Collations() {
+	for _, collation := range storedCollations() {
 		c, random := collation.collator, rand.New(rand.NewPCG(1, uint64(collation.ID)))
 		contractions := contractionsOf(c)
 		text := func(s []byte) []byte {

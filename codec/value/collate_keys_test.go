@@ -13,7 +13,7 @@ import (
 // scripts, of pairs and triples of letters, and of a trailing space.
 func TestSortKeysNeverChange(t *testing.T) {
 	letters := []rune("abcdehijlnorstuyzACDGHLNSZ·čžšåöæıøł\u0301\u0306\u0307еиガカーあ々ゝ")
-	for _, c := range Collations() {
+	for _, c := range storedCollations() {
 		switch c.Charset {
 		case "ucs2", "utf16", "utf16le", "utf32": // these share the collators of utf8mb4
 			continue
@@ -46,6 +46,11 @@ func TestSortKeysNeverChange(t *testing.T) {
 		add("a ")
 		assert.Equal(t, keySums[c.Name], sum.Sum32(), "%q: %#x,", c.Name, sum.Sum32())
 	}
+}
+
+// storedCollations returns the collations whose keys may be stored.
+func storedCollations() []Collation {
+	return append([]Collation{{Name: "superseded", Charset: "utf8mb4", collator: superseded0900}}, Collations()...)
 }
 
 // keySums holds the checksum of each collation's sort keys. An existing entry must never change.
@@ -85,7 +90,7 @@ var keySums = map[string]uint32{
 	"utf8_uca1400_nopad_ai_ci": 0xed8c1be9, "utf8_uca1400_nopad_as_ci": 0xcce92b7d, "utf8_uca1400_nopad_as_cs": 0x935705ec,
 	"utf8_unicode_520_ci": 0x3326d80e, "utf8_unicode_520_nopad_ci": 0xff339fec, "utf8_unicode_ci": 0xc34a7dfb,
 	"utf8_unicode_nopad_ci": 0x86b9ea3e, "utf8_vietnamese_ci": 0xccf3f51,
-	"utf8mb4_0900_ai_ci": 0xd6d6a105, "utf8mb4_0900_as_ci": 0xc8f9fc4,
+	"superseded": 0xd6d6a105, "utf8mb4_0900_ai_ci": 0x262eb3b2, "utf8mb4_0900_as_ci": 0xc8f9fc4,
 	"utf8mb4_0900_as_cs": 0x698520d1, "utf8mb4_0900_bin": 0x30b459c1, "utf8mb4_bg_0900_ai_ci": 0x7c5c6d2a,
 	"utf8mb4_bg_0900_as_cs": 0xc827dd66, "utf8mb4_bin": 0xaeece977, "utf8mb4_bs_0900_ai_ci": 0x96833ad2,
 	"utf8mb4_bs_0900_as_cs": 0xe82910ae, "utf8mb4_croatian_ci": 0x52f6ece2, "utf8mb4_cs_0900_ai_ci": 0x401c06e6,

@@ -69,6 +69,10 @@ func (t *weightTable) dropRedundantContractions() {
 			}
 			return slices.Equal(w, c.weights)
 		})
+		if len(t.contractions[r]) == 0 {
+			delete(t.contractions, r)
+			t.page(r)[r&0xff] &^= cellStarter
+		}
 	}
 }
 
@@ -138,12 +142,9 @@ var (
 		return out
 	})
 	levels900 levelTables = sync.OnceValue(func() []*weightTable {
-		first := primary0900().overlay()
 		further := []*weightTable{emptyTable(constantImplicit(noAccent)), emptyTable(constantImplicit(noCase))}
-		readLevels("0900.1", []*weightTable{first})
-		first.dropRedundantContractions() // MySQL lacks some contractions
 		readLevels("0900", further)
-		return append([]*weightTable{first}, further...)
+		return append([]*weightTable{primary0900()}, further...)
 	})
 	levelsKana levelTables = sync.OnceValue(func() []*weightTable {
 		return append(slices.Clip(levels900()), emptyTable(func(rune) (_, _ uint16, _ int) { return 0, 0, 0 }))

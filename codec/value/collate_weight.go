@@ -62,9 +62,18 @@ var (
 		return t
 	}), true)
 
-	primary0900 = sync.OnceValue(func() *weightTable {
+	// ducet900 is the first level of Unicode's default table, and primary0900 is that of MySQL.
+	ducet900 = sync.OnceValue(func() *weightTable {
 		t := loadWeights("uca900.bin", implicit900)
 		t.addSyllables()
+		return t
+	})
+	primary0900 = sync.OnceValue(func() *weightTable {
+		corrected := ducet900().overlay()
+		readLevels("0900.1", []*weightTable{corrected})
+		t := corrected.overlay()
+		t.dropRedundantContractions() // MySQL lacks them
+		t.finish()
 		return t
 	})
 )

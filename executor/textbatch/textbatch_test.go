@@ -102,7 +102,7 @@ func TestKeysAcrossChunks(t *testing.T) {
 	}
 }
 
-var commonCollations = []int32{255, 45, 224, 246, 8}
+var commonCollations = []int32{255, -value.Superseded0900, 45, 224, 246, 8}
 
 func TestKernelTranslatesCommonText(t *testing.T) {
 	for _, id := range commonCollations {

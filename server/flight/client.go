@@ -17,6 +17,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/dag"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 )
 
@@ -166,7 +167,13 @@ func (c *Client) putRows(ctx context.Context, fields []*tipb.FieldType, rows []e
 
 // sendRows returns the name under which the store has the rows.
 func (c *Client) sendRows(ctx context.Context, fields []*tipb.FieldType, rows []executor.Batch) (string, error) {
-	cmd, err := (&tipb.ExchangeReceiver{FieldTypes: fields}).Marshal()
+	receiver := new(tipb.ExchangeReceiver)
+	for _, ft := range fields {
+		public := *ft
+		public.Collate = value.PublicID(ft.Collate)
+		receiver.FieldTypes = append(receiver.FieldTypes, &public)
+	}
+	cmd, err := receiver.Marshal()
 	if err != nil {
 		return "", fmt.Errorf("encode receiver: %w", err)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/sqlquote"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -114,6 +115,7 @@ func (q *Query) compileParsed(ctx context.Context, p *plan) error {
 	}
 	vars := defaults{tso.Time(now).In(zone), collation}
 	q.env = executor.Env{Expr: vars.exprContext(ctx), Memory: q.opts.Memory, Spill: q.opts.Spill}
+	q.env.Expr.Flags |= dag.GatewayFlags(q.client.Features().Active(feature.CurrentRules))
 	q.env.Expr.Wasm, q.env.Expr.Memory = q.wasmEnv(ctx), q.opts.Memory
 	funcs := q.newFunctions(ctx, vars)
 	optimize := func(p *plan) (*planner.Plan, error) {
@@ -294,8 +296,7 @@ func (d defaults) Now() time.Time                              { return d.now }
 func (d defaults) exprContext(ctx context.Context) *expr.Context {
 	vars := sysvar.NewGlobals(sysvar.Options{})
 	return &expr.Context{
-		Flags: dag.FlagInSelect | dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning |
-			dag.FlagMySQLErrors,
+		Flags:                 dag.FlagInSelect | dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning,
 		SQLMode:               dag.ModeStrictTransTables | dag.ModeNoZeroInDate | dag.ModeNoZeroDate | dag.ModeErrorForDivisionByZero,
 		Location:              d.now.Location(),
 		DivPrecisionIncrement: expr.DivPrecision(vars.Int("div_precision_increment")),

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/priority"
 	"github.com/scree-db/scree/executor/wasm"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/inline"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/filetable"
@@ -128,7 +129,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	e.warnings.Limit, e.firstSideEffect = maxWarnings, s.markSideEffects()
 	strictLoads := st.imports == nil && s.vars.Compatibility().Has(compat.LoadsStrictly)
 	e.expr = expr.Context{
-		Flags:   exprFlags(st.node, s.parser.mode, strictLoads) | dag.FlagMySQLErrors,
+		Flags:   exprFlags(st.node, s.parser.mode, strictLoads) | dag.GatewayFlags(s.gw.Client.Features().Active(feature.CurrentRules)),
 		SQLMode: planner.ExprMode(s.parser.mode), Location: s.location,
 		DivPrecisionIncrement: expr.DivPrecision(s.vars.At(sysvar.DivPrecisionIncrement).Int),
 		MaxAllowedPacket:      uint64(s.vars.At(sysvar.MaxAllowedPacket).Int),

@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -17,10 +18,11 @@ import (
 // This file evaluates the query of a materialized view with the settings of its definition.
 
 // NewViewRegistry returns the registry for Gateway.Views.
-func NewViewRegistry() *materialize.Registry {
+func NewViewRegistry(features *feature.Gate) *materialize.Registry {
 	return &materialize.Registry{
+		Features: features,
 		Settings: func(view *schema.Table) *expr.Context {
-			x := &expr.Context{Warnings: new(expr.Warnings)}
+			x := &expr.Context{Flags: dag.GatewayFlags(features.Active(feature.CurrentRules)), Warnings: new(expr.Warnings)}
 			applyViewSettings(x, view)
 			return x
 		},
@@ -41,7 +43,7 @@ func applyViewSettings(x *expr.Context, view *schema.Table) {
 	settings := view.View.Materialized
 	_, mode, _ := sysvar.ParseSQLMode(settings.Get("sql_mode"))
 	x.Flags &^= dag.FlagInInsert | dag.FlagInUpdateOrDelete | dag.FlagInLoadData
-	x.Flags |= exprFlags(nil, mode, false) | dag.FlagMySQLErrors
+	x.Flags |= exprFlags(nil, mode, false)
 	x.SQLMode, x.Location = planner.ExprMode(mode), sysvar.ZoneOrSystem(settings.Get("time_zone"))
 	if digits, err := strconv.ParseInt(settings.Get("div_precision_increment"), 10, 64); err == nil {
 		x.DivPrecisionIncrement = expr.DivPrecision(digits)

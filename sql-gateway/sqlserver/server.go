@@ -120,7 +120,7 @@ func newGateway(cfg Config) (*session.Gateway, error) {
 	return &session.Gateway{
 		Release: cfg.Version, Started: time.Now(), Clock: cfg.Clock,
 		SkipGrantTables: cfg.SkipGrantTables, Log: log, Tasks: taskgroup.New(),
-		Client: cfg.Client, Views: session.NewViewRegistry(),
+		Client: cfg.Client, Views: session.NewViewRegistry(cfg.Client.Features()),
 		Scheduler: cmp.Or(cfg.Scheduler, scheduler.New(scheduler.Options{})),
 		Memory:    cfg.Memory, Spill: cfg.Spill, Modules: cfg.Modules, Admission: admission.NewQueue(cfg.Memory),
 		Slots:       admission.NewSlots(runtime.GOMAXPROCS(0), overload.Measure),

@@ -17,6 +17,7 @@ import (
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/feature"
 )
 
 // streamer is a Store that streams the result of a DAG request. Other stores return each region's result in one response.
@@ -86,6 +87,9 @@ func (s *Snapshot) newSelectQuery(
 		return nil, nil, errors.New("DAG requests with intermediate outputs are not supported")
 	}
 	data, err := plan.Marshal()
+	if err == nil {
+		data, err = dag.ForStores(plan, data, s.c.Features().Active(feature.CurrentRules))
+	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("encode DAG request: %w", err)
 	}

@@ -48,6 +48,8 @@ type reference struct {
 	otherIx int     // the other table's index that starts with the columns in to
 	to      []int
 	unique  bool // for a reference to a parent: at most one row can match
+	// twofold has the positions in the key at which an entry of the other table may not be a match; see cascade.matching.
+	twofold []int
 }
 
 // useForeignKeys makes writes to the table enforce foreign keys, if it is part of any and foreign_key_checks is on.
@@ -89,11 +91,11 @@ func (tg *target) indexFor(columns []int) int {
 }
 
 // openParent resolves the parent table and index of r on first use.
-func (c *cascade) openParent(r *reference) error {
+func (k *foreignKeys) openParent(r *reference) error {
 	if r.opened {
 		return nil
 	}
-	other, err := c.open(r.name, false)
+	other, err := k.c.open(r.name, false)
 	if err != nil {
 		return err
 	}
@@ -104,17 +106,18 @@ func (c *cascade) openParent(r *reference) error {
 	r.to = other.table.ParentColumns(r.ForeignKey)
 	if ix := other.table.KeyIndex(r.to); r.to != nil && ix != nil {
 		r.other, r.otherIx, r.unique = other, other.indexFor(r.to), ix.Unique && len(ix.Columns) == len(r.to)
-		c.countSearch(r)
+		r.findSuperseded(k.tg, true)
+		k.c.countSearch(r)
 	}
 	return nil
 }
 
 // openChild resolves the child table and index of r on first use.
-func (c *cascade) openChild(r *reference) error {
+func (k *foreignKeys) openChild(r *reference) error {
 	if r.opened {
 		return nil
 	}
-	other, err := c.open(r.name, r.ChangesChildren())
+	other, err := k.c.open(r.name, r.ChangesChildren())
 	if err != nil {
 		return err
 	}
@@ -122,7 +125,8 @@ func (c *cascade) openChild(r *reference) error {
 	if other != nil {
 		r.other, r.to = other, other.table.ChildColumns(r.ForeignKey)
 		r.otherIx = other.indexFor(r.to)
-		c.countSearch(r)
+		r.findSuperseded(k.tg, false)
+		k.c.countSearch(r)
 	}
 	return nil
 }
@@ -186,7 +190,7 @@ func hasNull(r []datum.Datum, columns []int) bool {
 // findParent reports whether the parent of r exists. If so, it guards the parent and registers the reference for the check at
 // COMMIT.
 func (k *foreignKeys) findParent(ctx context.Context, ref *reference, r []datum.Datum) (found bool, err error) {
-	if err := k.c.openParent(ref); err != nil || ref.other == nil {
+	if err := k.openParent(ref); err != nil || ref.other == nil {
 		return false, err
 	}
 	parent, err := ref.prefix(r)
@@ -196,7 +200,7 @@ func (k *foreignKeys) findParent(ctx context.Context, ref *reference, r []datum.
 	if ref.unique {
 		found, err = k.c.guardUnique(ctx, ref, parent)
 	} else {
-		found, err = k.c.guardOne(ctx, ref, parent)
+		found, err = k.c.guardOne(ctx, ref, r, parent)
 	}
 	if err != nil || !found {
 		return false, err

@@ -82,7 +82,7 @@ func (k *foreignKeys) applyToChildren(ctx context.Context, index int, old, updat
 		if ref.index != index || hasNull(was, ref.from) || now != nil && sameKey(k.tg, ref, was, now) {
 			continue
 		}
-		if err := c.openChild(ref); err != nil {
+		if err := k.openChild(ref); err != nil {
 			return err
 		}
 		if ref.other == nil {
@@ -95,10 +95,13 @@ func (k *foreignKeys) applyToChildren(ctx context.Context, index int, old, updat
 		if err != nil {
 			return err
 		}
-		if ref.restricts(now != nil) && c.cache.hasSampledPair(prefix) {
+		if ref.restricts(now != nil) && ref.twofold == nil && c.cache.hasSampledPair(prefix) {
 			return ref.refusal()
 		}
 		pairs, err := c.cache.scan(ctx, prefix)
+		if err == nil {
+			pairs, err = c.matching(ctx, ref, was, pairs)
+		}
 		if err == nil && !ref.restricts(now != nil) {
 			pairs, err = c.inImplicitKeyOrder(ctx, ref, pairs)
 		}

@@ -55,7 +55,7 @@ func (k *foreignKeys) prefetchParents(ctx context.Context, ref *reference, was, 
 	if len(rows) == 0 {
 		return nil
 	}
-	if err := k.c.openParent(ref); err != nil || ref.other == nil {
+	if err := k.openParent(ref); err != nil || ref.other == nil {
 		return err
 	}
 	prefixes, err := ref.prefixes(rows)
@@ -65,7 +65,10 @@ func (k *foreignKeys) prefetchParents(ctx context.Context, ref *reference, was, 
 	if ref.unique {
 		return k.c.cache.guardBatch(ctx, prefixes)
 	}
-	return k.c.cache.prefetchScans(ctx, prefixes)
+	if err = k.c.cache.prefetchScans(ctx, prefixes); err == nil && ref.twofold != nil {
+		_, err = k.c.prefetchRows(ctx, ref, prefixes)
+	}
+	return err
 }
 
 // restrictSample is the number of children that are read of a parent whose change they prevent. One is enough, unless the statement
@@ -79,7 +82,7 @@ func (k *foreignKeys) prefetchChildren(ctx context.Context, was, now [][]datum.D
 		if len(rows) == 0 {
 			continue
 		}
-		if err := k.c.openChild(ref); err != nil {
+		if err := k.openChild(ref); err != nil {
 			return err
 		}
 		if ref.other == nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -152,8 +153,11 @@ func (c *cascade) guardUnique(ctx context.Context, ref *reference, key []byte) (
 
 // guardOne reports whether a parent exists for a foreign key that references a non-unique key. It guards the record of one matching
 // parent, because that is the key which other transactions lock to change the row.
-func (c *cascade) guardOne(ctx context.Context, ref *reference, prefix []byte) (found bool, err error) {
+func (c *cascade) guardOne(ctx context.Context, ref *reference, child []datum.Datum, prefix []byte) (found bool, err error) {
 	pairs, err := c.cache.scan(ctx, prefix)
+	if err == nil {
+		pairs, err = c.matching(ctx, ref, child, pairs)
+	}
 	if err == nil && len(pairs) > 0 {
 		err = ref.other.readRecordOf(ref.otherIx, pairs[0])
 	}

@@ -48,7 +48,7 @@ func sendColumns(ctx context.Context, c *kvclient.Client, plan *tipb.DAGRequest,
 	if !c.Features().Active(feature.ColumnRequests) {
 		return nil // the first query builds the replicas
 	}
-	data, err := plan.Marshal()
+	data, err := encodePlan(c, plan)
 	if err != nil {
 		return fmt.Errorf("encode DAG: %w", err)
 	}

@@ -196,7 +196,7 @@ func (x *Exchange) newSelector(req *Request, to *Destination) (*selector, error)
 			return nil, err
 		}
 	}
-	data, err := plan.Marshal()
+	data, err := encodePlan(x.client, plan)
 	if err != nil {
 		return nil, fmt.Errorf("encode DAG: %w", err)
 	}

@@ -40,7 +40,7 @@ func SelectFiles(
 	ctx context.Context, c *kvclient.Client, req *Request, stores []uint64, parts []FilePart,
 	local func(part int) (executor.Operator, error),
 ) (executor.Operator, error) {
-	data, err := req.DAG.Marshal()
+	data, err := encodePlan(c, req.DAG)
 	if err != nil {
 		return nil, fmt.Errorf("encode DAG: %w", err)
 	}

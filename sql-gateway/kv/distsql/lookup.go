@@ -42,7 +42,7 @@ func LookUp(ctx context.Context, c *kvclient.Client, req *Request, entries []*ti
 	if err != nil || len(tasks) != 1 {
 		return nil, err
 	}
-	data, err := req.encodeDAG()
+	data, err := req.encodeDAG(c)
 	if err != nil {
 		return nil, fmt.Errorf("encode DAG: %w", err)
 	}

@@ -6,8 +6,11 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/invariants"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // Prepared is a DAG that many requests share. It is encoded once, and its operators are reused, in the stores and in the gateway.
@@ -59,9 +62,18 @@ func (r *Request) prepared() *Prepared {
 }
 
 // encodeDAG returns the encoding of r.DAG, which the caller must not modify.
-func (r *Request) encodeDAG() ([]byte, error) {
+func (r *Request) encodeDAG(c *kvclient.Client) ([]byte, error) {
 	if p := r.prepared(); p.IsInvariant() {
-		return p.data, nil
+		return dag.ForStores(r.DAG, p.data, c.Features().Active(feature.CurrentRules))
 	}
-	return r.DAG.Marshal()
+	return encodePlan(c, r.DAG)
+}
+
+// encodePlan returns the encoding of a plan for the stores of c.
+func encodePlan(c *kvclient.Client, plan *tipb.DAGRequest) ([]byte, error) {
+	data, err := plan.Marshal()
+	if err != nil {
+		return nil, err
+	}
+	return dag.ForStores(plan, data, c.Features().Active(feature.CurrentRules))
 }

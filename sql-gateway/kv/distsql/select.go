@@ -94,7 +94,7 @@ type Governor interface {
 // Select starts the request. After a region error, a lock or the death of a store, a task is repeated for the keys whose rows have
 // not been delivered; see attempt. Close cancels what is under way.
 func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Operator, error) {
-	data, err := req.encodeDAG()
+	data, err := req.encodeDAG(c)
 	if err != nil {
 		return nil, fmt.Errorf("encode DAG: %w", err)
 	}

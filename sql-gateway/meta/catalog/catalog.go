@@ -93,7 +93,7 @@ func newCatalog(store Store, opts Options) *Catalog {
 	c.ids = autoid.New(func(ctx context.Context) (autoid.Txn, error) { return store.Begin(ctx) }, opts.AutoIncrement,
 		func() int64 { return c.Current().Version })
 	c.accountCache = &accountCache{store: store, rootPassword: opts.RootPassword}
-	c.schemaCache = newSchemaCache(store, opts.Virtual, c.accountCache)
+	c.schemaCache = newSchemaCache(store, opts.Virtual, c.accountCache, opts.Features)
 	c.leaseManager = newLeaseManager(store, c.log, opts.ID, c.schemaCache, c.loseReservations)
 	c.liveness = opts.Lease
 	c.repair, c.onRepair = rollbackRepair{store, c.log, opts.RecoveryEpoch}, c.ids.Reset

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
@@ -20,6 +21,7 @@ type schemaCache struct {
 	store    Store
 	virtual  []*schema.Table // added to every snapshot
 	accounts *accountCache   // loaded together with the schema
+	features *feature.Gate   // is at least as recent as the schema
 
 	current atomic.Pointer[schema.Snapshot]
 	ddl     *semaphore.Weighted // the DDL lock: held across the transaction of a schema change, and during a reload
@@ -28,8 +30,8 @@ type schemaCache struct {
 	onCompatibility func(compat.Settings) // may be nil; see Catalog.FollowCompatibility
 }
 
-func newSchemaCache(store Store, virtual []*schema.Table, accounts *accountCache) *schemaCache {
-	return &schemaCache{store: store, virtual: virtual, accounts: accounts, ddl: semaphore.NewWeighted(1)}
+func newSchemaCache(store Store, virtual []*schema.Table, accounts *accountCache, features *feature.Gate) *schemaCache {
+	return &schemaCache{store: store, virtual: virtual, accounts: accounts, features: features, ddl: semaphore.NewWeighted(1)}
 }
 
 // Current returns the latest schema that this gateway has loaded.
@@ -82,6 +84,9 @@ func (sc *schemaCache) load(ctx context.Context) error {
 	s, err := readSince(ctx, sc.store, txn, version, base, sc.virtual)
 	if err == nil {
 		err = sc.accounts.loadIfChanged(ctx, txn)
+	}
+	if err == nil && base != nil && version != base.Version && !sc.features.IsFinalized() {
+		err = sc.features.Refresh(ctx) // the change may have followed the finalization
 	}
 	if err == nil {
 		sc.makeCurrent(s)

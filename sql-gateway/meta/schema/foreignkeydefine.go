@@ -10,6 +10,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -253,7 +254,7 @@ func checkParent(child, parent *Table, f *ForeignKey, collations bool) error {
 // strings may differ in collation, provided that both or neither are binary.
 func comparableKeys(a, b *tipb.FieldType, collations bool) bool {
 	if isText(a) && isText(b) {
-		return !collations && (a.Charset == "binary") == (b.Charset == "binary") || a.Collate == b.Collate
+		return !collations && (a.Charset == "binary") == (b.Charset == "binary") || value.PublicID(a.Collate) == value.PublicID(b.Collate)
 	}
 	if a.Tp != b.Tp || (a.Flag^b.Flag)&column.FlagUnsigned != 0 {
 		return false

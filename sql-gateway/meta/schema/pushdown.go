@@ -4,6 +4,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
 )
 
@@ -33,6 +34,13 @@ func (t *Table) ColumnInfo(off int) *tipb.ColumnInfo {
 		ColumnId: c.ID, Tp: c.Type.Tp, Collation: c.Type.Collate, ColumnLen: c.Type.Flen, Decimal: c.Type.Decimal,
 		Flag: int32(c.Type.Flag), Elems: c.Type.Elems, DefaultVal: c.OrigDefault, PkHandle: off == t.IntHandle,
 	}
+}
+
+// publicColumnInfo is ColumnInfo for a reader that needs only the values, or estimates.
+func (t *Table) publicColumnInfo(off int) *tipb.ColumnInfo {
+	info := t.ColumnInfo(off)
+	info.Collation = value.PublicID(info.Collation)
+	return info
 }
 
 // PrimaryIDs returns the column IDs of a common handle, which a scan must decode from the row key. It returns nil for an integer
@@ -76,7 +84,7 @@ func (t *Table) LoadedScan(tableID int64) *tipb.TableScan {
 	scan := &tipb.TableScan{TableId: tableID, PrimaryColumnIds: t.PrimaryIDs()}
 	for off, c := range t.Columns {
 		if !c.IsVirtual() && (!IsLong(c.Type) || column.IsVector(c.Type) || c.Type.Tp == column.TypeJSON || len(t.Vectors) > 0) {
-			scan.Columns = append(scan.Columns, t.ColumnInfo(off))
+			scan.Columns = append(scan.Columns, t.publicColumnInfo(off))
 		}
 	}
 	return scan
@@ -89,7 +97,7 @@ func (t *Table) AnalyzeSubject(inputs []int) *statistics.Subject {
 	s := &statistics.Subject{Primary: t.PrimaryIDs()}
 	position := make(map[int]int64, len(t.Columns))
 	add := func(off int) {
-		s.Columns, s.Types = append(s.Columns, t.ColumnInfo(off)), append(s.Types, t.Columns[off].Type)
+		s.Columns, s.Types = append(s.Columns, t.publicColumnInfo(off)), append(s.Types, t.Columns[off].Type)
 	}
 	for off, c := range t.Columns {
 		if !IsLong(c.Type) && !c.IsVirtual() {
@@ -123,7 +131,7 @@ func (t *Table) LongSubject(rows int64) *statistics.Subject {
 	s := &statistics.Subject{Primary: t.PrimaryIDs(), Rows: rows, Scanned: statistics.SampleRows}
 	for off, c := range t.Columns {
 		if IsLong(c.Type) && !c.IsVirtual() {
-			s.Columns, s.Types = append(s.Columns, t.ColumnInfo(off)), append(s.Types, c.Type)
+			s.Columns, s.Types = append(s.Columns, t.publicColumnInfo(off)), append(s.Types, c.Type)
 		}
 	}
 	if s.Columns == nil {

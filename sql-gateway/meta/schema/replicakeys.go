@@ -29,7 +29,7 @@ func mixesCollations(child, parent *Table, f *ForeignKey) bool {
 	}
 	columns := child.ChildColumns(f)
 	for i, offset := range parent.ParentColumns(f) {
-		if ft := child.Columns[columns[i]].Type; HasCollation(ft) && ft.Collate != parent.Columns[offset].Type.Collate {
+		if ft := child.Columns[columns[i]].Type; HasCollation(ft) && CollationName(ft) != CollationName(parent.Columns[offset].Type) {
 			return true
 		}
 	}

@@ -111,7 +111,7 @@ func (c *clause) collate(n *ast.SetCollationExpr) (*scalar.Expr, error) {
 		return nil, sqlerr.New(mysql.ErrCollationCharsetMismatch, n.Collate, "binary")
 	}
 	c.b.BeyondMySQL = c.b.BeyondMySQL || isStored && e.Type.Charset != charset
-	ft := scalar.StringType(scalar.DisplayLen(e.Type), &tipb.FieldType{Collate: id, Charset: charset})
+	ft := scalar.StringType(scalar.DisplayLen(e.Type), c.b.Named(&tipb.FieldType{Collate: id, Charset: charset}))
 	out := *e
 	if !e.IsConst() {
 		// The executor takes a column's collation from the column: a cast of its own carries another one.

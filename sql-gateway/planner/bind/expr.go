@@ -191,7 +191,7 @@ func splitAndAST(dst []ast.ExprNode, n ast.ExprNode) []ast.ExprNode {
 }
 
 func (b *builder) literal(v *test_driver.ValueExpr) (*scalar.Expr, error) {
-	ft := scalar.FromParserType(&v.Type, b.ConnType)
+	ft := b.Named(scalar.FromParserType(&v.Type, b.ConnType))
 	switch v.Kind() {
 	case test_driver.KindNull:
 		return scalar.NullConst(), nil

@@ -259,7 +259,7 @@ func (c *clause) funcCast(n *ast.FuncCastExpr) (*scalar.Expr, error) {
 	if n.Tp.IsArray() {
 		return nil, sqlerr.NotSupported("Use of CAST( .. AS .. ARRAY) outside of functional index in CREATE(non-SELECT)/ALTER TABLE or in general expressions")
 	}
-	ft, collation := scalar.FromParserType(n.Tp, c.b.ConnType), scalar.TextCollation{Coercion: 2}
+	ft, collation := c.b.Named(scalar.FromParserType(n.Tp, c.b.ConnType)), scalar.TextCollation{Coercion: 2}
 	if scalar.IsNumeric(ft) && ft.Tp != column.TypeYear {
 		c.b.ctx.place(n.Expr, scalar.ClassType(scalar.EvalOf(ft)))
 	}

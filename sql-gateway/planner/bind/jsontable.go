@@ -77,7 +77,7 @@ func (t *jsonTableBuilder) column(c dialect.JSONColumn) (*logical.JSONColumn, er
 		if ft, err = schema.DeclaredType(c.Name, c.Type, text.Charset, value.CollationName(text.Collate), true); err != nil {
 			return nil, err
 		}
-		if column.IsGeometry(ft) {
+		if ft = t.b.Named(ft); column.IsGeometry(ft) {
 			return nil, sqlerr.NotSupported("a geometry column of JSON_TABLE")
 		}
 	}

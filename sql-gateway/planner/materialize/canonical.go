@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -125,5 +126,5 @@ const constraintFlags = column.FlagNotNull | column.FlagPrimaryKey | column.Flag
 const flagMultipleKey = 8
 
 func typeText(ft *tipb.FieldType) string {
-	return fmt.Sprintf("<%d %d %d %d %q>", ft.Tp, ft.Flag&^constraintFlags, ft.Decimal, ft.Collate, ft.Elems)
+	return fmt.Sprintf("<%d %d %d %d %q>", ft.Tp, ft.Flag&^constraintFlags, ft.Decimal, value.StoredID(ft.Collate), ft.Elems)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -18,6 +19,8 @@ import (
 type Registry struct {
 	// Settings returns a context with the settings of a view.
 	Settings func(view *schema.Table) *expr.Context
+	// Features may be nil. A finalization can change what Settings returns, and so has all views compiled again.
+	Features *feature.Gate
 
 	mu          sync.Mutex // serializes compilation, and guards generations
 	generations uint64
@@ -31,6 +34,7 @@ type Set struct {
 	Entries    []*Entry
 
 	schema  *schema.Snapshot
+	version feature.Version
 	byID    map[int64]*Entry
 	byFirst map[*schema.Table][]*View // by the first table of each part with aggregation
 }
@@ -49,18 +53,21 @@ type Use struct{ Reads, Fallbacks atomic.Int64 }
 
 // Of returns the views of a schema. It compiles only those that have changed since the previous call.
 func (r *Registry) Of(s *schema.Snapshot) *Set {
-	if set := r.latest.Load(); set != nil && set.schema == s {
+	version := r.Features.Version()
+	if set := r.latest.Load(); set != nil && set.schema == s && set.version >= version {
 		return set
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := r.latest.Load()
-	if before == nil {
+	if before == nil || before.version < version {
 		before = new(Set)
 	} else if before.schema == s {
 		return before
 	}
-	set := &Set{Generation: before.Generation, schema: s, byID: map[int64]*Entry{}, byFirst: map[*schema.Table][]*View{}}
+	set := &Set{
+		Generation: before.Generation, schema: s, version: version, byID: map[int64]*Entry{}, byFirst: map[*schema.Table][]*View{},
+	}
 	for _, t := range s.TablesWith(schema.HasMaterialization) {
 		e := r.entry(t, s, before.byID[t.ID])
 		set.Entries, set.byID[t.ID] = append(set.Entries, e), e

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
@@ -31,6 +32,8 @@ type Builder struct {
 	// Frozen selects schema.FrozenRules, by which gateways of 0.8.0 compute the expressions of tables. Both releases write the same
 	// indexes during a rolling upgrade. Release 0.10 deletes this field and every branch on it.
 	Frozen bool
+	// Superseded is set while processes of 0.8.0 may evaluate the expressions; see supersedes.
+	Superseded bool
 	// Acts: there are expressions with effects, see Expr.HasEffect.
 	Acts bool
 	// BeyondMySQL is set if the statement has names or operands that MySQL refuses before it runs. See schema.View.BeyondMySQL.
@@ -47,7 +50,7 @@ type Builder struct {
 
 // NewBuilder makes one for a statement.
 func NewBuilder(ctx *Context) *Builder {
-	b := &Builder{Ctx: ctx, ConnType: new(*binText)}
+	b := &Builder{Ctx: ctx, ConnType: new(*binText), Superseded: ctx.Expr != nil && dag.Supersedes(ctx.Expr.Flags)}
 	if ctx.Vars == nil {
 		return b
 	}
@@ -60,6 +63,7 @@ func NewBuilder(ctx *Context) *Builder {
 func (b *Builder) setCollation(name string) {
 	if id, ok := CollationID(strings.ToLower(name)); ok {
 		b.ConnType.Collate, b.ConnType.Charset = id, value.CharsetOf(id)
+		b.ConnType = b.Named(b.ConnType)
 	}
 }
 

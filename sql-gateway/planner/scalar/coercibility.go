@@ -38,7 +38,7 @@ func mixesBeyondMySQL(leader *Expr, operands []*Expr, op string) bool {
 		switch {
 		case e.Coercion == coercionNone:
 			return needsCollation && leader.Coercion > 0 && !IsBinaryString(leader.Type)
-		case EvalOf(e.Type) != EvalString || e.IsNull() || SameCollate(e.Type, leader.Type):
+		case EvalOf(e.Type) != EvalString || e.IsNull() || SameCollate(e.Type, leader.Type) || areTwins(e.Type, leader.Type):
 			return false
 		case IsBinaryString(e.Type) || IsBinaryString(leader.Type):
 			isPlain := func(e *Expr) bool {

@@ -624,6 +624,10 @@ func leadingString(op string, list []*Expr) (best *Expr, _ error) {
 		case IsBinaryString(e.Type):
 			best = e
 		case IsBinaryString(best.Type):
+		case areTwins(e.Type, best.Type):
+			if best.Yields && !e.Yields || best.Yields == e.Yields && e.Type.Collate == value.Current0900 {
+				best = e
+			}
 		case e.Coercion == 0:
 			return nil, errMixedCollations(op, "EXPLICIT", best, e, len(list))
 		case breadth(e.Type) != breadth(best.Type):

@@ -11,7 +11,7 @@ import (
 // FunctionBody translates a function's RETURN expression to tipb, and converts it to the return type. positions maps its columns to
 // the function's parameters. Messages call the result name.
 func (b *Builder) FunctionBody(e *Expr, positions map[*Column]int, name string, returns *tipb.FieldType) (*tipb.Expr, error) {
-	body, err := b.assignment(e, name, returns) // not folded, as a constant may be sent with another type
+	body, err := b.assignment(e, name, b.Named(returns)) // not folded, as a constant may be sent with another type
 	if err != nil {
 		return nil, err
 	}

@@ -33,7 +33,7 @@ func (b *Builder) Marker(kind MarkerKind, number int, d datum.Datum, ft *tipb.Fi
 // markerConst builds the constant for the value d of a marker. ft, which may be nil, is the type with which it was passed.
 func (b *Builder) markerConst(kind MarkerKind, d datum.Datum, ft *tipb.FieldType) *Expr {
 	if kind == VariableMarkers && ft != nil && holds(ft, d) {
-		return declaredConst(d, ft)
+		return declaredConst(d, b.Named(ft))
 	}
 	e := b.ConstOf(d, ft)
 	switch {

@@ -51,6 +51,8 @@ type TextSettings struct {
 	Vars       Vars // may be nil
 	// Frozen is Builder.Frozen.
 	Frozen bool
+	// superseded is Builder.supersedes.
+	superseded bool
 }
 
 // TextCollation is the result of CollationOf.
@@ -176,7 +178,11 @@ func (s TextSettings) DefaultType(set string) (*tipb.FieldType, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &tipb.FieldType{Collate: co.FieldTypeID(), Charset: co.Charset}, nil
+	id := co.FieldTypeID()
+	if s.superseded {
+		id = value.SupersededID(id)
+	}
+	return &tipb.FieldType{Collate: id, Charset: co.Charset}, nil
 }
 
 func (s TextSettings) variable(name string) (val string) {
@@ -214,7 +220,7 @@ func mustCollate(origin Origin, s TextSettings) TextCollation {
 
 // TextSettings returns the settings of the expression that is being built.
 func (b *Builder) TextSettings() TextSettings {
-	return TextSettings{Connection: b.ConnType, Vars: b.Ctx.Vars, Frozen: b.Frozen}
+	return TextSettings{Connection: b.ConnType, Vars: b.Ctx.Vars, Frozen: b.Frozen, superseded: b.supersedes()}
 }
 
 // CollationOf returns the collation for an origin that names no character set.

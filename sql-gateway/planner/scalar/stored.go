@@ -29,7 +29,7 @@ func (b *Builder) StoredCall(name, definer string, returns *tipb.FieldType, args
 		name += definerMark + definer
 	}
 	args = append([]*Expr{b.TextConst(name)}, args...)
-	e, err := b.volatileCall(tipb.ScalarFuncSig_GetParamString, "stored function", Nullable(returns), args...)
+	e, err := b.volatileCall(tipb.ScalarFuncSig_GetParamString, "stored function", Nullable(b.Named(returns)), args...)
 	if err == nil {
 		e.Coercion, e.storedResult = resultCoercion(returns), true
 	}

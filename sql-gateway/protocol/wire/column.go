@@ -142,7 +142,7 @@ func (f textForm) collationOf(ft *tipb.FieldType) uint16 {
 	case f.collation != 0:
 		return f.collation
 	}
-	id := max(ft.Collate, -ft.Collate)
+	id := max(ft.Collate, -value.PublicID(ft.Collate))
 	if strings.HasPrefix(value.CharsetOf(id), "utf8") {
 		return uint16(id)
 	}

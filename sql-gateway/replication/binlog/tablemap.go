@@ -230,7 +230,7 @@ func appendCollations(dst []byte, cols []field, common, each byte) []byte {
 }
 
 // collation returns the collation ID. Field types store it negated if comparisons use the collation.
-func (f field) collation() uint64 { return uint64(max(f.ft.Collate, -f.ft.Collate)) }
+func (f field) collation() uint64 { return uint64(max(f.ft.Collate, -value.PublicID(f.ft.Collate))) }
 
 func (f *tableMap) appendPrimaryKey(dst []byte) []byte {
 	at := slices.IndexFunc(f.table.Indexes, func(ix *schema.Index) bool { return ix.Primary })

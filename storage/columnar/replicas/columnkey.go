@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/row"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/storage/columnar"
 )
 
@@ -112,6 +113,7 @@ func canonical(columns []*tipb.ColumnInfo) []*tipb.ColumnInfo {
 	for i, c := range columns {
 		cleared := *c
 		cleared.Flag &^= column.FlagUniqueKey | flagMultipleKey | flagPartOfKey
+		cleared.Collation = value.PublicID(c.Collation)
 		if cleared.Tp == column.TypeTimestamp {
 			cleared.Tp = column.TypeDatetime
 		}
