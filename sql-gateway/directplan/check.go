@@ -99,6 +99,9 @@ func (c *checker) indexScan(scan *tipb.IndexScan) {
 		c.report(".idxScan.indexId", "%s.%s has no ordinary index with the ID %d", t.DB, t.Name, scan.IndexId)
 		return
 	}
+	if t.IsOutdated(t.Indexes[at]) {
+		c.report(".idxScan.indexId", "index %s awaits a migration: see scree ctl upgrade", t.Indexes[at].Name)
+	}
 	for _, id := range t.PhysicalIDs() {
 		c.scanned = append(c.scanned, tablekey.IndexRange(id, scan.IndexId))
 	}

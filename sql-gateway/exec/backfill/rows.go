@@ -95,6 +95,9 @@ func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier
 		from := c.columns[i].from
 		c.columns[i].unused = from >= 0 && !c.needs(from)
 	}
+	if job.Settings.SkipsChecks {
+		c.local.ExcludeChecks()
+	}
 	c.keepStoredValues(job.Settings.KeepsGenerated, env.Strict)
 	if err := c.findVolatile(); err != nil {
 		return nil, err

@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
@@ -53,7 +52,6 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 		if err := applySettings(def.Materialized, stmt.Settings); err != nil {
 			return err
 		}
-		def.Materialized.QueryCollations = s.Catalog.Features().Active(feature.ViewCollations)
 		if _, err := s.Views.Compile(&schema.Table{DB: db, Name: name, View: def}, s.Catalog.Current()); err != nil {
 			return err
 		}
@@ -150,7 +148,7 @@ func (s *Statement) viewOptions(stmt *dialect.CreateViewStmt) *schema.View {
 		def.Security = stmt.Security.String()
 	}
 	if stmt.Materialized { // for replicas and dumps, it is an ordinary view that cannot be updated
-		def.Algorithm, def.Materialized = "TEMPTABLE", new(schema.Materialization)
+		def.Algorithm, def.Materialized = "TEMPTABLE", &schema.Materialization{QueryCollations: true}
 		for _, name := range schema.DefinitionVariables {
 			def.Materialized.Settings = append(def.Materialized.Settings, schema.Setting{Name: name, Value: s.DefinitionSetting(name)})
 		}

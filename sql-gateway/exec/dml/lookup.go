@@ -215,7 +215,11 @@ func (l *lookup) taken(x Entry, index int, not []byte) (*conflict, error) {
 	if index == posting {
 		index = l.tg.arrayAt(x.Key)
 	}
-	return &conflict{index, handle, key, l.value(key), x.Key}, nil
+	c := &conflict{index, handle, key, l.value(key), x.Key}
+	if err := l.refuseOutdated(c); err != nil {
+		return nil, err
+	}
+	return c, nil
 }
 
 // value is that of a key now; nil: it is free.

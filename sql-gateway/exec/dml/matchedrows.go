@@ -201,6 +201,9 @@ func (tr *tableRows) extract(ctx context.Context, b rowBatch, instants bind.Inst
 		if err := tr.tg.resolveAmbiguousTimes(ctx, r.row, r.rowID); err != nil {
 			return nil, err
 		}
+		if err := tr.tg.refuseMisplaced(ctx, r); err != nil {
+			return nil, err
+		}
 		if again, err := tr.markSeen(r); err != nil {
 			return nil, err
 		} else if again {

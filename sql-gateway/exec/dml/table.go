@@ -195,3 +195,10 @@ func (t *Table) ExcludeGenerated(skip func(column int, reads []int) bool) {
 	}
 	t.tg.rules.computed = kept
 }
+
+// ExcludeChecks makes Compute skip the CHECK constraints.
+func (t *Table) ExcludeChecks() {
+	if t.HasExpressions {
+		clear(t.tg.rules.checks)
+	}
+}

@@ -31,7 +31,7 @@ func (c *Catalog) AlterTable(ctx context.Context, stmt *ast.AlterTableStmt, sett
 		return nil, err
 	}
 	defer held.release(ctx)
-	a, err := schema.Alter(ctx, old, stmt.Specs, c.opts.TypeExpr)
+	a, err := schema.Alter(c.withRules(ctx), old, stmt.Specs, c.opts.TypeExpr)
 	if err != nil {
 		return nil, err
 	}

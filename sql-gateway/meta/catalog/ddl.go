@@ -210,7 +210,7 @@ func (c *Catalog) CreateTable(ctx context.Context, stmt *ast.CreateTableStmt) ([
 
 // buildTable makes the table that a statement describes, without an id.
 func (c *Catalog) buildTable(ctx context.Context, d *schema.Database, stmt *ast.CreateTableStmt, model schema.Model) (*schema.Table, []schema.Warning, error) {
-	t, warnings, err := model.Build(ctx, d, stmt, c.opts.TypeExpr)
+	t, warnings, err := model.Build(c.withRules(ctx), d, stmt, c.opts.TypeExpr)
 	if err != nil || model.Like != nil {
 		return t, warnings, err
 	}

@@ -104,6 +104,8 @@ type Settings struct {
 	// KeepsGenerated keeps the values of stored generated columns if the types of their inputs only become wider. They are those of
 	// a replication source, which may compute others.
 	KeepsGenerated bool `json:"keeps_generated,omitempty"`
+	// SkipsChecks copies rows that violate CHECK constraints.
+	SkipsChecks bool `json:"skips_checks,omitempty"`
 }
 
 // Repetition describes how ALTER TABLE repeats the statement of a replication source.

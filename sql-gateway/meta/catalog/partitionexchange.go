@@ -35,6 +35,7 @@ func (c *Catalog) exchangePartition(ctx context.Context, name *ast.TableName, sp
 			}
 		}
 		before = tables[1]
+		schema.ShareOutdatedValues(t, other)
 		e.replay().exchangePartition(t, other, at)
 		if err := alignRowFormat(e, t, other, at); err != nil {
 			return err

@@ -36,6 +36,9 @@ func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf 
 		tableBuilder: tableBuilder{Table: old.Clone(), old: old, typeOf: typeOf, session: sessionOf(ctx)}, specs: specs,
 		applied: make(map[*ast.AlterTableSpec]bool), definitions: make(map[int64]*ast.ColumnDef), renamed: make(map[*string]bool),
 	}
+	if a.Table.MigrationError = ""; !old.DependsOnRules() {
+		a.Table.Rules, a.Table.Unchecked = rulesOf(ctx), false
+	}
 	a.restoreKeys()
 	followsRenames := ctx.Value(followsRenamesKey{}) != nil
 	for _, step := range []func() error{

@@ -15,6 +15,8 @@ type Generated struct {
 	InRow bool `json:"in_row"`
 	// Collation is the collation of the literals in Expr. It is empty for utf8mb4_bin, and if the value does not depend on it.
 	Collation string `json:"collation,omitempty"`
+	// Outdated is set if rows may have values that earlier rules have computed; see Table.HasOutdatedValues.
+	Outdated bool `json:"outdated,omitempty"`
 }
 
 // Check is a CHECK constraint.

@@ -44,6 +44,7 @@ func BuildTable(ctx context.Context, db *Database, stmt *ast.CreateTableStmt, ty
 	if err := checkName(b.Table.Name); err != nil {
 		return nil, nil, err
 	}
+	b.Table.Rules = rulesOf(ctx)
 	b.Table.Charset, b.Table.Collate, b.Table.Placement = db.Charset, db.Collate, db.Placement
 	if err := b.options(stmt.Options); err != nil {
 		return nil, nil, err

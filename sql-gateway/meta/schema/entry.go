@@ -36,6 +36,7 @@ const (
 	HasPolicy
 	HasMaterialization
 	HasVectorIndex
+	MayNeedMigration
 	traitCount
 )
 
@@ -46,6 +47,7 @@ func entryOf(t *Table) *Entry {
 		traits: [traitCount]bool{
 			HasLocks: len(t.Locks) > 0, HasDeferredKeys: len(t.Deferred) > 0, HasTTL: t.TTL != nil,
 			HasPolicy: len(t.PolicyNames()) > 0, HasMaterialization: t.IsMaterialized(), HasVectorIndex: len(t.Vectors) > 0,
+			MayNeedMigration: t.mayNeedMigration(),
 		},
 		partNames: t.partNames(), foreignKeys: t.ForeignKeys, referencedBy: t.ReferencedBy, pinned: t,
 	}

@@ -41,7 +41,7 @@ func (b *tableBuilder) recordColumnCollations(col, was *Column) (err error) {
 	}
 	g := *col.Generated
 	if was.Generated != nil && SameExpr(b.old, was.Generated.Expr, b.Table, g.Expr) {
-		g.Collation = was.Generated.Collation
+		g.Collation, g.Outdated = was.Generated.Collation, was.Generated.Outdated
 	} else if g.Expr, g.Collation, err = b.storedExpr(g.Expr); err != nil {
 		return err
 	}

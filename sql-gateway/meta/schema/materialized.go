@@ -8,7 +8,7 @@ import (
 type Materialization struct {
 	// Settings are the values of DefinitionVariables with which the query is evaluated, whoever reads the view.
 	Settings []Setting `json:"settings"`
-	// QueryCollations is set if text gets its collations as in a query. Otherwise the rules of release 0.6.0 apply.
+	// QueryCollations is set in new views, and read only by gateways of 0.8.0. Release 0.10 deletes it.
 	QueryCollations bool `json:"query_collations,omitempty"`
 }
 

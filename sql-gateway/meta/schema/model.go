@@ -83,7 +83,14 @@ type Table struct {
 	Deferred []*Index `json:"deferred,omitempty"`
 	// Locks are those of LOCK TABLES.
 	Locks []TableLock `json:"locks,omitempty"`
-	memo  *memo
+	// Rules are those by which the table's expressions are computed.
+	Rules Rules `json:"rules,omitempty"`
+	// Unchecked is set from a change of Rules until the rows have been compared with the stored generated columns and the checks.
+	Unchecked bool `json:"unchecked,omitempty"`
+	// MigrationError says why the last attempt to migrate the table has failed. ALTER TABLE clears it.
+	MigrationError string `json:"migration_error,omitempty"`
+
+	memo *memo
 }
 
 // View is the definition of a view.

@@ -167,6 +167,7 @@ func LikeTable(s *Snapshot, d *Database, stmt *ast.CreateTableStmt) (*Table, err
 	t.ForeignKeys, t.ReferencedBy, t.Triggers = nil, nil, nil
 	t.JobID, t.ChangeLog, t.Locks = 0, 0, nil
 	t.numberChecks()
+	t.forgetRows()
 	return t, checkName(t.Name)
 }
 

@@ -329,15 +329,23 @@ func CheckExchange(t, other *Table, partition string) error {
 	case !sameColumns(t, other) || !sameIndexes(t, other) || t.Charset != other.Charset || t.Collate != other.Collate:
 		return NewError(mysql.ErrTablesDifferentMetadata)
 	}
-	return nil
+	return checkSameRules(t, other)
 }
 
 func sameColumns(t, other *Table) bool {
 	return slices.EqualFunc(t.Columns, other.Columns, func(a, b *Column) bool {
 		return a.Name == b.Name && a.Type.Tp == b.Type.Tp && a.Type.Flag == b.Type.Flag &&
 			a.Type.Flen == b.Type.Flen && a.Type.Decimal == b.Type.Decimal &&
-			a.Type.Collate == b.Type.Collate && slices.Equal(a.Type.Elems, b.Type.Elems) && (a.Generated == nil) == (b.Generated == nil)
+			a.Type.Collate == b.Type.Collate && slices.Equal(a.Type.Elems, b.Type.Elems) && a.Generated.equal(b.Generated)
 	})
+}
+
+// equal reports whether two columns compute and store their values alike. nil stands for a column that is not generated.
+func (g *Generated) equal(other *Generated) bool {
+	if g == nil || other == nil {
+		return g == other
+	}
+	return g.Expr == other.Expr && g.InRow == other.InRow && g.Collation == other.Collation
 }
 
 func sameIndexes(t, other *Table) bool {

@@ -19,7 +19,9 @@ type property struct {
 }
 
 // properties lists those above feature.Floor. When the floor reaches one, its name moves to formerProperties.
-var properties = []property{}
+var properties = []property{
+	{feature.CurrentRules, func(t *Table) bool { return t.Rules > FrozenRules && t.DependsOnRules() }},
+}
 
 // formerProperties are the names that records of earlier releases have.
 var formerProperties = []string{

@@ -51,7 +51,7 @@ func (c *clause) isTableColumn(node ast.ExprNode) (bool, error) {
 		return false, nil
 	}
 	n, err := c.b.findColumn(c.scope, ref.Name, c.where, account.Select)
-	return n != nil && n.guard != nil && n.guard.Table.View == nil, err
+	return n != nil && (c.b.inDefinition || n.guard != nil && n.guard.Table.View == nil), err
 }
 
 func (c *clause) funcCall(n *ast.FuncCallExpr) (*scalar.Expr, error) {

@@ -239,7 +239,7 @@ func (b *builder) usesInvisible() bool {
 	return on == "ON" || strings.Contains(strings.ToLower(text), "use_invisible_indexes=on")
 }
 
-// indexClauses binds the USE, FORCE and IGNORE INDEX clauses after a table name. It also excludes invisible indexes.
+// indexClauses binds the USE, FORCE and IGNORE INDEX clauses after a table name. It also excludes invisible and outdated indexes.
 func (b *builder) indexClauses(t *schema.Table, alias string, list []*ast.IndexHint) (h logical.IndexHints, err error) {
 	for _, hint := range list {
 		for _, ix := range hint.IndexNames {
@@ -250,7 +250,7 @@ func (b *builder) indexClauses(t *schema.Table, alias string, list []*ast.IndexH
 		h.Add(hint)
 	}
 	for _, ix := range t.Keys() {
-		if ix.Invisible && !b.usesInvisible() {
+		if ix.Invisible && !b.usesInvisible() || t.IsOutdated(ix) {
 			h.Not = append(h.Not, ix.Name)
 		}
 	}

@@ -41,7 +41,7 @@ func typePartitionFunction(t *schema.Table) (*PartitionExpr, error) {
 	r := new(RowExprs)
 	var c *clause
 	c, r.Cols = rowClause(newBuilder(ctx), tableFields(t), nil)
-	e, err := c.definition(t.Partitioning.Function, "", "partition function")
+	e, err := c.definition(t, t.Partitioning.Function, "", "partition function")
 	if err != nil {
 		return nil, err
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// The text of a table's expression has two readings. Its stored values are computed by the frozen rules and the recorded collation.
-// CREATE and ALTER read it as MySQL does, with the default collations of their session. Where a comparison differs between the two,
-// a COLLATE clause carries the meaning from one to the other: into the stored text, and back into SHOW CREATE TABLE.
+// The text of a table's expression has two readings. Its stored values are computed with the recorded collation, and depend on no
+// setting. CREATE and ALTER read it as MySQL does, with the default collations of their session. Where a comparison differs between
+// the two, a COLLATE clause carries the meaning from one to the other: into the stored text, and back into SHOW CREATE TABLE.
 
 // reading is an expression of a table, bound in one of these ways.
 type reading struct {
@@ -21,9 +21,9 @@ type reading struct {
 	exprs map[ast.ExprNode]*scalar.Expr
 }
 
-// storedReading binds node by the frozen rules.
+// storedReading binds node by the table's rules.
 func storedReading(t *schema.Table, node ast.ExprNode, collation string) (reading, error) {
-	return read(t, node, newBuilder(definitionContext(new(definitionVars))), collation, true)
+	return read(t, node, newBuilder(definitionContext(new(definitionVars))), collation, isFrozen(t))
 }
 
 // sessionReading binds node as DDL in a session reads it. As in MySQL, literals have the default collation of utf8mb4.

@@ -97,11 +97,10 @@ func (c *clause) inList(n *ast.PatternInExpr) (*scalar.Expr, error) {
 }
 
 // inRows builds the IN of a row. As in MySQL, a list of several rows is compared by the types of the left one: a number beside a
-// string, ENUM or SET becomes text. A list of one row is an equality. So are the lists in a table's definition, whose stored
-// results must remain valid.
+// string, ENUM or SET becomes text. A list of one row is an equality.
 func (c *clause) inRows(left comparand, list []ast.ExprNode) (*scalar.Expr, error) {
 	equal := c.equalsField
-	if len(list) == 1 || c.b.inDefinition {
+	if len(list) == 1 || c.b.Frozen {
 		equal = func(l, r *scalar.Expr) (*scalar.Expr, error) { return c.b.Compare(scalar.CmpEQ, l, r) }
 	}
 	parts := make([]*scalar.Expr, len(list))

@@ -55,7 +55,7 @@ func typeRowExprs(t *schema.Table) (*RowExprs, error) {
 		if col.Generated == nil {
 			continue
 		}
-		e, err := c.definition(col.Generated.Expr, col.Generated.Collation, "generated column function")
+		e, err := c.definition(t, col.Generated.Expr, col.Generated.Collation, "generated column function")
 		if err != nil {
 			return nil, err
 		}
@@ -64,7 +64,7 @@ func typeRowExprs(t *schema.Table) (*RowExprs, error) {
 		}
 	}
 	for _, check := range t.Checks {
-		e, err := c.definition(check.Expr, check.Collation, "check constraint "+check.Name+" expression")
+		e, err := c.definition(t, check.Expr, check.Collation, "check constraint "+check.Name+" expression")
 		if err == nil {
 			e, err = b.Truth(e)
 		}
@@ -99,10 +99,10 @@ func tableFields(t *schema.Table) []logical.Field {
 	return fields
 }
 
-// definition parses and binds an expression in a table's definition. Its literals have the given collation; "" means utf8mb4_bin.
-func (c *clause) definition(text, collation, where string) (*scalar.Expr, error) {
+// definition parses and binds an expression of t by the table's rules. Its literals have the given collation; "" means utf8mb4_bin.
+func (c *clause) definition(t *schema.Table, text, collation, where string) (*scalar.Expr, error) {
 	defer func(in, frozen bool) { c.b.inDefinition, c.b.Frozen = in, frozen }(c.b.inDefinition, c.b.Frozen)
-	c.b.inDefinition, c.b.Frozen = true, true
+	c.b.inDefinition, c.b.Frozen = true, isFrozen(t)
 	defer c.b.UseCollation(cmp.Or(collation, schema.DefaultCollate))()
 	node, err := schema.ParseExpr(text)
 	if err != nil {
@@ -110,6 +110,8 @@ func (c *clause) definition(text, collation, where string) (*scalar.Expr, error)
 	}
 	return c.definitionNode(node, where)
 }
+
+func isFrozen(t *schema.Table) bool { return t.Rules <= schema.FrozenRules }
 
 func (c *clause) definitionNode(node ast.ExprNode, where string) (*scalar.Expr, error) {
 	c.where = where
@@ -143,7 +145,7 @@ func DefaultExpr(ctx *Context, t *schema.Table, col *schema.Column) (*RowExpr, e
 	r := new(RowExprs)
 	var c *clause
 	c, r.Cols = rowClause(b, tableFields(t), nil)
-	e, err := c.definition(col.DefaultGenerated, col.DefaultCollation, "default value expression")
+	e, err := c.definition(t, col.DefaultGenerated, col.DefaultCollation, "default value expression")
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +157,7 @@ func DefaultExpr(ctx *Context, t *schema.Table, col *schema.Column) (*RowExpr, e
 func ExprType(t *schema.Table, text, collation string) (*tipb.FieldType, error) {
 	b := newBuilder(definitionContext(&definitionVars{collation: collation}))
 	c, _ := rowClause(b, tableFields(t), nil)
-	e, err := c.definition(text, collation, "expression")
+	e, err := c.definition(t, text, collation, "expression")
 	if err != nil {
 		return nil, err
 	}
@@ -174,11 +176,11 @@ func exprCollation(t *schema.Table, text, collation string) (string, error) {
 		return "", nil
 	}
 	c, _ := rowClause(newBuilder(definitionContext(new(definitionVars))), tableFields(t), nil)
-	binary, err := c.definition(text, "", "expression")
+	binary, err := c.definition(t, text, "", "expression")
 	if err != nil {
 		return "", err
 	}
-	collated, err := c.definition(text, collation, "expression")
+	collated, err := c.definition(t, text, collation, "expression")
 	if err != nil || scalar.SameComparisons(binary, collated) {
 		return "", err
 	}

@@ -50,7 +50,7 @@ func (b *builder) projectVirtualColumns(src *source) (logical.Node, error) {
 		if col == nil {
 			col = b.NewColumn(c.Type, strings.ToLower(scan.Alias+"."+c.Name))
 		}
-		if values[i].Expr != nil &&
+		if values[i].Expr != nil && !t.HasOutdatedValues(c) &&
 			(c.IsVirtual() && !schema.IsLong(c.Type) || slices.ContainsFunc(t.Indexes, func(ix *schema.Index) bool { return ix.Has(i) })) {
 			values[i].Offset, values[i].Col = i, col
 			scan.Generated = append(scan.Generated, values[i])

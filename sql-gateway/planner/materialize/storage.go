@@ -14,7 +14,7 @@ import (
 )
 
 // storageFormat is part of every fingerprint. Raising it makes a release rebuild all views, which is needed if it lays out
-// their rows differently or changes the result of a function.
+// their rows differently. A new version of the rules has the same effect.
 const storageFormat = 1
 
 // DigestBytes is the length of the hash of a group's keys, which is the last part of its handle.
@@ -121,7 +121,7 @@ func (v *View) fingerprint() string {
 	h := sha256.New()
 	write := func(parts ...any) { h.Write(fmt.Appendln(nil, parts...)) }
 	for _, p := range v.parts {
-		write(storageFormat, p.grouped, len(p.conds), len(p.keys))
+		write(storageFormat, schema.CurrentRules, p.grouped, len(p.conds), len(p.keys))
 		for _, s := range p.tables() {
 			write(s.scan.Table.PhysicalIDs())
 			for _, in := range s.inputs {

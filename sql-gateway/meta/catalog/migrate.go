@@ -1,0 +1,98 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/internal/invariants"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
+
+// Migration changes how a table is stored. SHOW CREATE TABLE stays the same, so replicas are not told.
+type Migration struct {
+	// Action describes the change for operators, as in "rebuild the index k".
+	Action string
+	// Table is a draft of the new definition.
+	Table *schema.Table
+	// Copies is set if all rows and index entries are written again. Otherwise, Rebuild has the indexes of Table to build again.
+	Copies  bool
+	Rebuild []*schema.Index
+}
+
+// migrationLockWait bounds the first wait for the table, so that an open transaction does not hold up the migrations of other tables.
+const migrationLockWait = 5 * time.Second
+
+// ErrTableChanged reports that a migration was derived from a definition that has since been changed or dropped.
+var ErrTableChanged = errors.New("the table has changed")
+
+// Migrate applies m, which was derived from old, as an online schema change. If it fails, the table stays as it was. If this gateway
+// ends, another one completes it.
+func (c *Catalog) Migrate(ctx context.Context, old *schema.Table, m *Migration) error {
+	if invariants.Enabled && (m.Table == old || m.Table.ID != old.ID) {
+		invariants.Failf("the migration of table %d is not a draft of it", old.ID)
+	}
+	held, err := c.excludeIdle(WithLockWait(ctx, 0, migrationLockWait), old.ID)
+	if err != nil {
+		return err
+	}
+	defer held.release(ctx)
+	if c.Current().ByID(old.ID) != old {
+		return ErrTableChanged
+	}
+	a := new(schema.Alteration)
+	a.Table = m.Table
+	a.Table.MigrationError = ""
+	if !m.Copies && len(m.Rebuild) == 0 {
+		return c.publish(ctx, held, old, a)
+	}
+	if !m.Copies {
+		for _, ix := range m.Rebuild { // the old entries stay valid for older snapshots
+			a.Removed, a.Added = append(a.Removed, &schema.Index{ID: ix.ID}), append(a.Added, ix)
+			a.Table.MaxIndexID++
+			ix.ID = a.Table.MaxIndexID
+		}
+	}
+	job := jobOf(ctx, a, old, m.Copies)
+	job.Physical = slices.Compact(job.Physical) // see Table.LacksPartitionIDs
+	job.Scope, job.Query = held.request.ids, "migration: "+m.Action
+	job.Settings = Settings{TimeZone: "UTC", Now: c.opts.Now().UnixMicro(), SkipsChecks: true}
+	_, err = c.rebuild(ctx, held, job) // no value is converted, so the warnings are those that reading the rows gives too
+	return err
+}
+
+// SetMigrationError records why a table cannot be migrated; "" clears that. Rows are read and written as before, so the change
+// needs no lock.
+func (c *Catalog) SetMigrationError(ctx context.Context, id int64, text string) error {
+	if t := c.Current().ByID(id); t == nil || t.MigrationError == text {
+		return nil
+	}
+	return c.change(ctx, nil, func(e *edit) error {
+		t := e.next.ByID(id)
+		if t == nil {
+			return nil
+		}
+		t = t.Clone()
+		t.MigrationError = text
+		return e.putTable(t)
+	})
+}
+
+// ReadJobs returns the active DDL jobs of a cluster without being part of it.
+func ReadJobs(ctx context.Context, store Store) (jobs []*Job, err error) {
+	err = inTxn(ctx, store, func(txn Txn) error {
+		jobs = nil
+		return scanJSON(ctx, txn, jobPrefix, func(j *Job) { jobs = append(jobs, j) })
+	})
+	return jobs, err
+}
+
+// withRules returns a context in which new expressions get the rules that all gateways can compute.
+func (c *Catalog) withRules(ctx context.Context) context.Context {
+	if c.features.Active(feature.CurrentRules) {
+		return ctx
+	}
+	return schema.WithRules(ctx, schema.FrozenRules)
+}
