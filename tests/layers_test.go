@@ -60,7 +60,7 @@ var layers = []string{
 	"@cluster/peers @planner/keyrange @planner/logical @replication/replica/replicatest",
 	"@planner/cost @observe/sampler",
 	"@planner/access @planner/bind",
-	"@planner/physical @planner/rewrite @planner/materialize",
+	"@planner/physical @planner/rewrite @planner/materialize @cluster/migration",
 	"@planner/exec",
 	"@planner",
 	"@exec/dml @exec/dml/dmltest @exec/show @exec/matview @directplan @exec/binding @observe/demand",

@@ -6,6 +6,7 @@
 //	ddl.go         copies and validates rows for the catalog's DDL jobs
 //	events.go      runs the events of CREATE EVENT
 //	gc.go          takes part in garbage collection
+//	migration.go   brings the tables of earlier releases up to date
 //	tablesplit.go  gives large tables their own regions
 //	ttl.go         deletes expired rows
 //
@@ -31,8 +32,9 @@ import (
 // The names of the locks that elect the gateway that runs a job. They cannot collide with user-level locks, whose names are lower
 // case.
 const (
-	ttlLock  = "TTL"
-	viewLock = "MATERIALIZED VIEWS"
+	ttlLock       = "TTL"
+	viewLock      = "MATERIALIZED VIEWS"
+	migrationLock = "MIGRATIONS"
 )
 
 // Jobs are the periodic jobs of a gateway.
@@ -65,7 +67,7 @@ func New(g *session.Gateway, safePoints gcworker.SafePoints, gcTick time.Duratio
 func (j *Jobs) Start() {
 	g := j.g
 	g.Tasks.Start(j.analyze, j.announcer.run, j.runEvents, j.checkPlacement, j.shareResourceGroups, j.splitter.run)
-	g.Tasks.Start(ttlworker.New(TTLOptions(g, g.Clock.Reached)).Run, g.ViewMaintainer.Run, g.ViewCache.Run)
+	g.Tasks.Start(ttlworker.New(TTLOptions(g, g.Clock.Reached)).Run, g.ViewMaintainer.Run, g.ViewCache.Run, NewMigrationRunner(g).Run)
 	if j.gc.SafePoints != nil {
 		gc := gcworker.New(j.gc)
 		g.Tasks.Start(gc.Run, func(ctx context.Context) { g.Peers.Member.AnswerGCQueries(ctx, gc.Answer) })
