@@ -456,6 +456,13 @@ func TestInitConnect(t *testing.T) {
 	a, err = connectAs("root")
 	require.NoError(t, err)
 	require.False(t, a.Valid)
+	const refused = `set @a = 7; set lc_time_names = "de_DE", sql_safe_updates = 1`
+	_, err = db.Exec("set global init_connect = '" + refused + "'")
+	require.ErrorContains(t, err, "'lc_time_names = de_DE': want en_US")
+	serverOf(t).gw.Globals.Show(map[string]string{"init_connect": refused}) // as release 0.8.0 may have stored it
+	a, err = connectAs("initiated")
+	require.NoError(t, err)
+	require.Equal(t, int64(7), a.Int64)
 	mustExec(t, db, "set global init_connect = 'set @a = 5; select * from mysql.user'")
 	_, err = connectAs("initiated")
 	require.ErrorContains(t, err, "init_connect command failed")

@@ -3,6 +3,8 @@ package session
 import (
 	"cmp"
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
@@ -50,6 +52,9 @@ func (c schemaChange) run() (wire.OK, error) {
 			return wire.OK{}, err
 		}
 	}
+	if !s.replicates && discardsRows(c.node) { // a channel has its own rules for such a table
+		return wire.OK{}, schema.NotSupported("ENGINE = BLACKHOLE")
+	}
 	if t := c.truncatedSummary(); t != nil {
 		return wire.OK{}, c.resetSummary(t)
 	}
@@ -71,6 +76,23 @@ func (c schemaChange) run() (wire.OK, error) {
 		c.syncPlacement()
 	}
 	return ok, err
+}
+
+// discardsRows reports whether a statement names the only engine whose tables would not return their rows. Those that read other
+// tables need the options CONNECTION or UNION, which are refused.
+func discardsRows(node ast.StmtNode) bool {
+	var options []*ast.TableOption
+	switch n := node.(type) {
+	case *ast.CreateTableStmt:
+		options = n.Options
+	case *ast.AlterTableStmt:
+		for _, spec := range n.Specs {
+			options = append(options, spec.Options...)
+		}
+	}
+	return slices.ContainsFunc(options, func(o *ast.TableOption) bool {
+		return o.Tp == ast.TableOptionEngine && strings.EqualFold(o.StrValue, "blackhole")
+	})
 }
 
 // Warn implements ddl.Session.

@@ -26,6 +26,8 @@ type hintScope struct {
 	location *time.Location
 	// resourceGroup is the group that a hint names, or empty.
 	resourceGroup string
+	// refusal is for a value that Scree does not support. It fails the statement, whereas an invalid hint is only ignored.
+	refusal error
 }
 
 // MySQL's codes for a SET_VAR hint with an unknown variable, and with a variable that a hint cannot set.
@@ -55,7 +57,9 @@ func (s *Session) applyHints(ctx context.Context, st *statement) hintScope {
 		a.warnings = append(a.warnings, interpreter.Diagnostic{Level: "Warning", Code: w.Code, Message: w.Message})
 	}
 	for _, v := range hints.Variables() {
-		if err := a.set(v); err != nil {
+		if err := a.set(v); sysvar.IsRefusal(err) {
+			a.refusal = err
+		} else if err != nil {
 			a.addWarning(ctx, err)
 		}
 	}
@@ -77,11 +81,11 @@ func (a *hintScope) set(v hint.SetVar) error {
 	case notHintable[v.Name] || def.CheckScope(false) != nil:
 		return sqlerr.Errorf(codeNotHintUpdatable, "Variable %s cannot be set using SET_VAR hint.", v.Name)
 	}
-	val, _, err := def.Check(v.Value)
+	s := a.s
+	val, _, err := def.CheckChange(s.vars.Text(v.Name), v.Value)
 	if err != nil {
 		return err
 	}
-	s := a.s
 	if !s.unrestricted {
 		if err := s.checker().SessionVariable(v.Name, s.restrictions()); err != nil {
 			return err

@@ -7,6 +7,8 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -60,8 +62,28 @@ func (s *Session) initConnect(ctx context.Context) error {
 		if st == nil {
 			continue // only a comment
 		}
+		if set, ok := st.node.(*dialect.SetStmt); ok { // release 0.8.0 stored and ignored what CheckInitConnect refuses
+			if refusal := sysvar.DropRefused(set); refusal != nil {
+				s.gw.Log.Warn("init_connect has an assignment without effect", "err", refusal)
+			}
+		}
 		if _, _, err := s.runInternal(ctx, st); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// CheckInitConnect refuses a value of init_connect that gives a variable an unsupported value. As in MySQL, other errors appear
+// only when a client connects.
+func CheckInitConnect(text string) error {
+	for rest := text; rest != ""; {
+		text, rest = program.Cut(rest, mysql.ModeNone)
+		node, err := new(dialect.Parser).Parse(text)
+		if set, ok := node.(*dialect.SetStmt); ok && err == nil {
+			if refusal := sysvar.DropRefused(set); refusal != nil {
+				return refusal
+			}
 		}
 	}
 	return nil

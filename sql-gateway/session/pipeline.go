@@ -82,7 +82,7 @@ func (s *Session) execute(ctx context.Context, st *statement, w *wire.Writer) er
 	h := s.applyHints(ctx, st) // before start, because a hint may set max_execution_time
 	defer h.restore()
 	ctx, m := s.start(ctx, st)
-	if err == nil {
+	if err = cmp.Or(err, h.refusal); err == nil {
 		err = s.authorize(ctx, st)
 	}
 	if err == nil { // before govern, because a queued statement is no runaway query
@@ -213,6 +213,9 @@ func (s *Session) runProgramStatement(ctx context.Context, st *statement, w *wir
 	h := s.applyHints(ctx, st)
 	defer h.restore()
 	s.beginDiagnostics(st.keepsWarnings())
+	if h.refusal != nil {
+		return h.refusal
+	}
 	if err := s.authorize(ctx, st); err != nil {
 		return err
 	}

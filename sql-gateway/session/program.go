@@ -40,7 +40,7 @@ func (s *Session) runAs(o *schema.Origin, db string, definer bool, run func() er
 		}
 	}
 	if mode != o.SQLMode {
-		s.vars.Set("sql_mode", o.SQLMode)
+		s.vars.Set("sql_mode", sysvar.SQLModeInForce(o.SQLMode))
 		s.setMode(o.SQLMode)
 	}
 	client, collation := s.vars.At(sysvar.CharacterSetClient).Text, s.vars.At(sysvar.CollationConnection).Text

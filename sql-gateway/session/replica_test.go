@@ -212,6 +212,26 @@ func TestSkipCounterNeedsOneChannel(t *testing.T) {
 	requireCode(t, 3086, err)
 }
 
+// A channel with auto-positioning starts after the transactions that dumps have added to gtid_purged, unless it names its own.
+func TestReplicaStartsAfterPurged(t *testing.T) {
+	parallel(t)
+	db := open(t, "")
+	s := replicatest.Start(t, replicatest.MySQL)
+	const first, second = "3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5", "4e11fa47-71ca-11e1-9e33-c80aa9429562:1"
+	defer mustExec(t, db, "set global gtid_purged = default")
+	for _, set := range []string{first, second} {
+		mustExec(t, db, "SET @@GLOBAL.GTID_PURGED=/*!80000 '+'*/ '"+set+"'")
+	}
+	_, err := db.Exec("set global gtid_purged = '+none'")
+	requireCode(t, mysql.ErrWrongValueForVar, err)
+	for option, want := range map[string]string{"": first + "," + second, ", source_gtid_set=''": ""} {
+		mustExec(t, db, "change replication source to source_host='127.0.0.1', source_port="+s.Port+
+			", source_auto_position=1"+option+" for channel 'purged'")
+		assert.Equal(t, want, replicaStatus(t, db, "purged", "Executed_Gtid_Set"))
+		mustExec(t, db, "reset replica all for channel 'purged'")
+	}
+}
+
 // A channel stops at the position given by START REPLICA UNTIL, and later resumes from there.
 func TestReplicaUntil(t *testing.T) {
 	parallel(t)

@@ -225,22 +225,17 @@ var variableExceptions = map[string]string{
 	"character_set_connection":        "collation_connection is derived from it",
 	"character_set_results":           "results are UTF-8, which covers all character sets that it can be set to",
 	"character_set_server":            "collation_server is derived from it",
-	"offline_mode":                    "it can only be OFF",
 	"max_prepared_stmt_count":         "an error message names it",
-	"optimizer_switch":                "only use_invisible_indexes is read; the other switches do not affect results",
 	"performance_schema":              "the code refers to the database",
 	"default_storage_engine":          "a replica reads its source's",
 	"lower_case_table_names":          "a replica reads its source's",
 	"pseudo_thread_id":                "it shows the connection's id",
-	"sql_auto_is_null":                "it can only be OFF",
 	"gtid_next":                       "the code only restricts setting it",
 	"have_openssl":                    "it shows whether the gateway has a certificate",
 	"have_ssl":                        "it shows whether the gateway has a certificate",
 	"delay_key_write":                 "the code refers to the table option",
 	"ssl_cipher":                      "the code refers to a column of mysql.user",
 	"tls_version":                     "it shows whether the gateway has a certificate",
-	"tidb_enable_foreign_key":         "it can only be ON",
-	"tidb_enable_noop_functions":      "package sysvar reads it for sql_auto_is_null",
 	"tidb_skip_isolation_level_check": "package transaction reads it",
 	"tidb_super_read_only":            "it is an alias of super_read_only",
 	"tx_isolation":                    "it is an alias of transaction_isolation",
@@ -256,14 +251,13 @@ func TestVariablesHaveEffect(t *testing.T) {
 	for _, name := range sysvar.Names() {
 		d, _ := sysvar.Lookup(name)
 		switch {
-		case variableExceptions[name] != "" || r.texts[name] != d.NoEffect():
-		case d.NoEffect():
+		case variableExceptions[name] != "" || r.texts[name] == (d.Class == sysvar.Obeyed):
+		case d.Class != sysvar.Obeyed:
 			used = append(used, name)
 		default:
 			unread = append(unread, name)
 		}
 	}
-	require.Empty(t, unread, "No code reads these variables. Implement them, or move them to a list of no-op variables "+
-		"(sysvar/*.cnf), so that setting them produces a warning.")
-	require.Empty(t, used, "The code references these variables, but they are listed as no-ops: define them in sysvar/table.go.")
+	require.Empty(t, unread, "No code reads these variables. Implement them, or classify them in sysvar/*.cnf.")
+	require.Empty(t, used, "The code references these variables, but they are in sysvar/*.cnf: define them in sysvar/table.go.")
 }

@@ -42,6 +42,7 @@ func (s *Server) newChannels() *replica.Manager {
 			return t
 		},
 		Gateway: s.ownClient, Variable: g.Globals.Int, ResetVariables: g.Peers.ResetVariables,
+		Purged: func() string { return g.Globals.All()["gtid_purged"] },
 		Failure: func(ctx context.Context, err error) (uint16, string) {
 			e := clienterr.Of(ctx, err)
 			return e.Code, e.Message

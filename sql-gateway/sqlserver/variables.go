@@ -12,6 +12,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
+	"github.com/scree-db/scree/sql-gateway/replication/replica"
+	"github.com/scree-db/scree/sql-gateway/session"
 )
 
 // fixedVars are the variables whose values are this server's alone.
@@ -56,6 +58,14 @@ func (s *Server) checkGlobal(ctx context.Context, name, val string) error {
 	}
 	if err := s.checkTLSSetting(ctx, name, val); err != nil {
 		return err
+	}
+	switch name {
+	case "init_connect":
+		return session.CheckInitConnect(val)
+	case "gtid_purged":
+		if replica.CheckGTIDs(val) != nil {
+			return sysvar.WrongValue(name, val)
+		}
 	}
 	return binlog.CheckSetting(s.cfg.Changes, name, val)
 }

@@ -150,10 +150,6 @@ OK, 0 rows affected
 ours
 SET @general = 'A' COLLATE utf8mb4_general_ci;
 SELECT COUNT(*) FROM c WHERE n = @general AND @general = n AND n LIKE CONCAT(@general, '%');
-SET sql_mode = 'PAD_CHAR_TO_FULL_LENGTH';
-SHOW WARNINGS;
 ----
 OK, 0 rows affected
 2
-OK, 0 rows affected
-Warning	8144	sql_mode PAD_CHAR_TO_FULL_LENGTH has no effect in Scree: use RPAD() to pad CHAR values

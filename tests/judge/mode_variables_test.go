@@ -91,7 +91,6 @@ var knownOfVariables = []knownOutcome{
 
 // exemptVariables are the settable variables with an effect that variables.txt lacks, by the reason.
 var exemptVariables = map[string]string{
-	"Scree refuses every other value":                 `offline_mode sql_auto_is_null tidb_enable_foreign_key`,
 	"it would lock the test's connections out":        `require_secure_transport`,
 	"it changes only logins; see tests/process":       `scree_auto_tls`,
 	"scripts.txt has the statements that it changes":  `sql_quote_show_create`,
@@ -112,7 +111,7 @@ func TestEveryVariableHasValue(t *testing.T) {
 	}
 	effective := slices.DeleteFunc(sysvar.Names(), func(name string) bool {
 		def, _ := sysvar.Lookup(name)
-		return def.NoEffect() || def.Scope == sysvar.ReadOnly
+		return def.Class != sysvar.Obeyed || def.Scope == sysvar.ReadOnly
 	})
 	slices.Sort(listed)
 	assert.ElementsMatch(t, effective, slices.Compact(listed))

@@ -1,6 +1,8 @@
 package sysvar
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -15,14 +17,70 @@ import (
 // Check validates a value and returns it in canonical form. A number out of range is clamped to the nearest bound, and clipped is
 // then true.
 func (d *Definition) Check(val string) (out string, clipped bool, err error) {
-	if out, clipped, err = d.checkType(val); err != nil || d.validate == nil {
-		return out, clipped, err
+	if out, clipped, err = d.checkType(val); err != nil {
+		return "", false, err
 	}
-	final, err := d.validate(d.Name, out)
-	if err != nil {
-		return out, clipped, err
+	switch {
+	case d.Class == Limited:
+		out, err = d.checkLimited(out)
+	case d.validate != nil:
+		out, err = d.validate(d.Name, out)
 	}
-	return final, clipped, nil
+	return out, clipped, err
+}
+
+// CheckChange is Check for an assignment to a variable that has the value current.
+func (d *Definition) CheckChange(current, val string) (out string, clipped bool, err error) {
+	if d.merge != nil {
+		val = d.merge(current, val)
+	}
+	return d.Check(val)
+}
+
+// orMore, among the values of a Limited variable, stands for the numbers above its default.
+const orMore = "more"
+
+func (d *Definition) checkLimited(val string) (string, error) {
+	if strings.EqualFold(val, d.Default) {
+		return d.Default, nil
+	}
+	for _, other := range d.others {
+		switch {
+		case other == orMore:
+			least, _ := strconv.ParseUint(d.Default, 10, 64) // TestClasses checks it
+			if n, err := strconv.ParseUint(val, 10, 64); err == nil && n >= least {
+				return strconv.FormatUint(n, 10), nil
+			}
+		case !strings.EqualFold(val, other):
+		case isNumber(other):
+			return d.Default, nil
+		default:
+			return other, nil
+		}
+	}
+	return "", refuse(d.Name+" = "+val, fmt.Sprintf("want %s (%s)", d.supported(), d.reason))
+}
+
+// supported describes the values of a Limited variable.
+func (d *Definition) supported() string {
+	values := []string{cmp.Or(d.Default, "''")}
+	for _, other := range d.others {
+		if !isNumber(other) {
+			values = append(values, other)
+		}
+	}
+	return strings.Join(values, " or ")
+}
+
+// refuse returns error 1235 for a setting that MySQL or TiDB would obey.
+func refuse(setting, advice string) error {
+	return sqlerr.Newf(mysql.ErrNotSupportedYet, "%v: %s", sqlerr.NotSupported("%s", setting), advice)
+}
+
+// IsRefusal reports whether an error of Check is for a valid value that Scree does not support.
+func IsRefusal(err error) bool {
+	e, ok := errors.AsType[*sqlerr.Error](err)
+	return ok && e.Code == mysql.ErrNotSupportedYet
 }
 
 func (d *Definition) checkType(val string) (out string, clipped bool, err error) {
@@ -55,7 +113,7 @@ func (d *Definition) checkBool(val string) (string, error) {
 	case "OFF", "0", "FALSE", "NO":
 		return "OFF", nil
 	}
-	if d.noEffect { // the type was only inferred from the default
+	if d.Class != Obeyed { // the type was only inferred from the default
 		return val, nil
 	}
 	return "", WrongValue(d.Name, val)
@@ -82,9 +140,9 @@ func (d *Definition) checkInt(val string) (string, bool, error) {
 	return strconv.FormatInt(in, 10), in != n, nil
 }
 
-// checkDecimal clamps a number to [0, max]. No-op variables have no known bounds and accept any value.
+// checkDecimal clamps a number to [0, max]. The variables that no code reads have no known bounds.
 func (d *Definition) checkDecimal(val string) (string, bool, error) {
-	if d.noEffect {
+	if d.Class != Obeyed {
 		return val, false, nil
 	}
 	v, err := strconv.ParseFloat(val, 64)

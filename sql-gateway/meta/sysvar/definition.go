@@ -33,11 +33,22 @@ const (
 	kindDuration
 )
 
+// Class says how Scree treats the values of a variable. None is accepted and ignored if it would change a result, a stored value or
+// a protection.
+type Class uint8
+
+const (
+	Obeyed  Class = iota // code reads the variable
+	Tuning               // no value would change any of those, so all are accepted
+	Limited              // only the values that describe what Scree does are accepted
+)
+
 // Definition describes a system variable.
 type Definition struct {
 	Name    string // lower case
 	Default string
 	Scope   Scope
+	Class   Class
 
 	kind     kind
 	min, max int64
@@ -46,18 +57,16 @@ type Definition struct {
 	validate func(name, val string) (string, error)
 	// isList is true if the value is a set of names, separated by commas.
 	isList bool
-	// warnOnlyIf names a boolean variable. While that is ON, an error from validate becomes a warning.
-	warnOnlyIf string
+	// merge, if set, returns the whole new value for an assignment that may name only what changes.
+	merge func(current, val string) string
 	// alias is another name of the same variable.
 	alias string
 	// gc is true for a garbage collection setting, which is stored with the other GC settings.
 	gc bool
-	// noEffect is true for a no-op variable: Scree accepts it but ignores its value.
-	noEffect bool
-	// remark explains why ignoring a no-op variable is harmless. If it is empty, setting a non-default value raises a warning.
-	remark string
-	// hint is appended to that warning. It describes what Scree does or offers instead.
-	hint string
+	// reason is the subject of a Tuning variable. For a Limited one, it says what Scree does or offers instead.
+	reason string
+	// others are the values of a Limited variable besides its default.
+	others []string
 }
 
 // Lookup returns the definition of a variable. name must be in lower case.
@@ -70,9 +79,6 @@ func Lookup(name string) (*Definition, bool) {
 func Names() []string {
 	return slices.Collect(maps.Keys(definitions))
 }
-
-// NoEffect reports whether the variable is a no-op.
-func (d *Definition) NoEffect() bool { return d.noEffect }
 
 // IsText reports whether SELECT @@name returns a string, even if the value looks numeric. Other variables return numbers; booleans
 // return 0 or 1.
@@ -110,7 +116,7 @@ var definitions = func() map[string]*Definition {
 	return all
 }()
 
-// The lists of no-op variables, which exist because client programs read or set them.
+// The lists of variables that no code reads. They exist because client programs read or set them.
 var (
 	//go:embed mysql.cnf
 	mysqlVariables string
@@ -120,11 +126,7 @@ var (
 
 var sections = map[string]Scope{"[read only]": ReadOnly, "[global]": Global, "[both]": Both, "[session]": Session}
 
-// parseList parses a list of no-op variables. Each line has the form
-//
-//	name = default [! hint] [# remark]
-//
-// A section header sets the scope. The type is inferred from the default, and a quoted default is a string.
+// parseList parses a list of variables in the form that mysql.cnf describes. The type is inferred from the default.
 func parseList(text string) (list []*Definition) {
 	scope := ReadOnly
 	for line := range strings.Lines(text) {
@@ -136,14 +138,19 @@ func parseList(text string) (list []*Definition) {
 			scope = s
 			continue
 		}
-		line, remark, _ := strings.Cut(line, " # ")
-		line, hint, _ := strings.Cut(line, " ! ")
+		class := Tuning
+		line, reason, tunes := strings.Cut(line, " # ")
+		if !tunes {
+			class = Limited
+			line, reason, _ = strings.Cut(line, " ! ")
+		}
 		name, def, ok := strings.Cut(line, "=")
 		if !ok {
 			panic(fmt.Sprintf("sysvar: invalid variable definition: %q", line))
 		}
-		d := &Definition{Name: strings.TrimSpace(name), Default: strings.TrimSpace(def), Scope: scope, noEffect: true,
-			remark: strings.TrimSpace(remark), hint: strings.TrimSpace(hint)}
+		values := strings.Split(strings.TrimSpace(def), " | ")
+		d := &Definition{Name: strings.TrimSpace(name), Default: values[0], Scope: scope, Class: class}
+		d.reason, d.others = reason, values[1:]
 		d.kind = kindOf(d.Default)
 		d.Default = strings.Trim(d.Default, "'")
 		list = append(list, d)

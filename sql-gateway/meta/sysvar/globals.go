@@ -197,18 +197,21 @@ func (g *Globals) change(to map[string]string) {
 }
 
 // validateStored checks a stored value and returns it in canonical form. A gateway of another release may have stored a variable or
-// value that this release does not support. A list keeps the names that this release knows, if there are any.
+// value that this release does not support: sessions then have, and show, the default. A list keeps its supported names,
+// unless this release knows none of its names.
 func validateStored(name, val string) (string, bool) {
 	d, known := Lookup(name)
 	if !known || d.CheckScope(true) != nil {
 		return "", false
 	}
 	if d.isList {
+		known = false
 		names := slices.DeleteFunc(strings.Split(val, ","), func(item string) bool {
 			_, _, err := d.Check(item)
+			known = known || err == nil || IsRefusal(err)
 			return err != nil
 		})
-		if len(names) == 0 {
+		if !known {
 			return "", false
 		}
 		val = strings.Join(names, ",")

@@ -1,6 +1,7 @@
 package sysvar
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -43,6 +44,20 @@ func TestFollowListWithUnknownName(t *testing.T) {
 		require.Empty(t, g.text(c.name))
 		_, _, err := definitions[c.name].Check(c.stored)
 		require.Error(t, err)
+	}
+}
+
+// Release 0.8.0 stored values that are now refused. Sessions see what is in force instead.
+func TestFollowRefusedValues(t *testing.T) {
+	for _, c := range []struct{ name, stored, want string }{
+		{"lc_time_names", "de_DE", "en_US"}, {"password_require_current", "ON", "OFF"}, {"sql_auto_is_null", "ON", "OFF"},
+		{"sql_mode", "ANSI_QUOTES,PAD_CHAR_TO_FULL_LENGTH", "ANSI_QUOTES"}, {"sql_mode", "PAD_CHAR_TO_FULL_LENGTH", ""},
+		{"optimizer_switch", "rowid_filter=off,mrr=off", strings.Replace(defaultSwitches, ",mrr=on", ",mrr=off", 1)},
+	} {
+		g := NewGlobals(Options{})
+		g.Follow(map[string]coordination.Variable{c.name: {Value: c.stored}, "wait_timeout": {Value: "5"}})
+		require.Equal(t, c.want, g.Values().Text(c.name), c.name)
+		require.Equal(t, "5", g.text("wait_timeout"))
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,22 +34,36 @@ func allowedValues(d *Definition) string {
 
 func TestReferenceVariables(t *testing.T) {
 	settable := reference.Header("variable", "scope", "default", "values")
-	var readOnly, ignored []string
+	limited := make(map[string][]string) // names with their values, by reason
+	var readOnly, tuning []string
 	for _, name := range slices.Sorted(maps.Keys(definitions)) {
 		switch d := definitions[name]; {
-		case d.noEffect:
-			ignored = append(ignored, name)
 		case d.Scope == ReadOnly:
 			readOnly = append(readOnly, name)
+		case d.Class == Tuning:
+			tuning = append(tuning, name)
+		case d.Class == Limited:
+			limited[d.reason] = append(limited[d.reason], reference.Code(name+" = "+d.supported()))
 		default:
 			values := allowedValues(d)
 			if d.alias != "" {
 				values += "; same as " + reference.Code(d.alias)
 			}
-			settable += reference.Row(reference.Code(name), scopeNames[d.Scope], reference.Code(d.Default), values)
+			def := reference.Code(d.Default)
+			if d.Default == defaultSwitches {
+				def = "MySQL's"
+			}
+			settable += reference.Row(reference.Code(name), scopeNames[d.Scope], def, values)
 		}
 	}
 	reference.Check(t, "system-variables.md", "settable variables", settable)
 	reference.Check(t, "system-variables.md", "read-only variables", reference.List(readOnly))
-	reference.Check(t, "system-variables.md", "variables without effect", reference.List(ignored))
+	reference.Check(t, "system-variables.md", "tuning variables", reference.List(tuning))
+	var rows []string
+	for reason, values := range limited {
+		rows = append(rows, reference.Row(strings.Join(values, ", "), reason))
+	}
+	slices.Sort(rows)
+	table := reference.Header("supported values", "reason") + strings.Join(rows, "")
+	reference.Check(t, "system-variables.md", "limited variables", table)
 }

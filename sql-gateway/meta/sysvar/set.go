@@ -2,8 +2,8 @@ package sysvar
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -55,6 +55,29 @@ func (g *Globals) Set(ctx context.Context, stmt *dialect.SetStmt, to Target) err
 		}
 	}
 	return nil
+}
+
+// DropRefused removes the assignments of constants that Set would refuse from stmt, and returns the reason for one of them.
+func DropRefused(stmt *dialect.SetStmt) (refusal error) {
+	for i, a := range slices.Backward(stmt.Variables) {
+		d, known := Lookup(strings.ToLower(a.Name))
+		if !known || !a.IsSystem {
+			continue
+		}
+		var val string
+		switch n := a.Value.(type) {
+		case *ast.ColumnNameExpr:
+			val = n.Name.Name.O
+		case ast.ValueExpr:
+			val = fmt.Sprint(n.GetValue())
+		default:
+			continue
+		}
+		if _, _, err := d.Check(val); IsRefusal(err) {
+			stmt.Variables, stmt.Scopes, refusal = slices.Delete(stmt.Variables, i, i+1), slices.Delete(stmt.Scopes, i, i+1), err
+		}
+	}
+	return refusal
 }
 
 // setExecution is a SET statement in progress. effects holds the validated assignments, which run after all have been checked.
@@ -113,7 +136,7 @@ func (s *setExecution) system(ctx context.Context, d *Definition, node ast.ExprN
 		s.queue(func() error { return s.to.Apply(d.Name, "") }) // NULL disables the conversion of results
 		return nil
 	}
-	out, err := s.check(d, val)
+	out, err := s.check(d, val, to)
 	if err != nil {
 		return err
 	}
@@ -124,34 +147,27 @@ func (s *setExecution) system(ctx context.Context, d *Definition, node ast.ExprN
 		case dialect.ForSession:
 			return s.to.Apply(d.Name, out)
 		default:
-			if d.Name == "gtid_purged" { // dumps set it
-				s.to.Warn(mysql.ErrUnknown, "gtid_purged has no effect: the binary log has only the GTIDs of this cluster")
-			}
 			return s.globals.set(ctx, d, out, to)
 		}
 	})
 	return nil
 }
 
-// check calls Definition.Check and raises the warnings for clamped values and no-op variables.
-func (s *setExecution) check(d *Definition, val string) (string, error) {
-	out, clipped, err := d.Check(val)
-	var sqlErr *sqlerr.Error
+// check validates an assignment. It warns of a clamped value, and of an attempt to tune the whole server.
+// Drivers and dumps, which tune their sessions, get no warning.
+func (s *setExecution) check(d *Definition, val string, to dialect.Scope) (string, error) {
+	global, current := to == dialect.ForGlobal || to == dialect.ForInstance, s.to.Get
+	if global {
+		current = s.globals.text
+	}
+	out, clipped, err := d.CheckChange(current(d.Name), val)
 	switch {
-	case err != nil && d.warnOnlyIf != "" && out != "" && s.to.Get(d.warnOnlyIf) == "ON" && errors.As(err, &sqlErr):
-		s.to.Warn(sqlErr.Code, sqlErr.Message)
 	case err != nil:
 		return "", err
 	case clipped:
 		s.to.Warn(mysql.ErrTruncatedWrongValue, fmt.Sprintf("Truncated incorrect %s value: '%s'", d.Name, val))
-	case d.Name == "sql_mode" && strings.Contains(out, "PAD_CHAR_TO_FULL_LENGTH"):
-		s.to.Warn(schema.CodeNoEffect, "sql_mode PAD_CHAR_TO_FULL_LENGTH has no effect in Scree: use RPAD() to pad CHAR values")
-	case d.noEffect && d.remark == "" && !strings.EqualFold(out, d.Default):
-		text := fmt.Sprintf("setting %s has no effect in Scree", d.Name)
-		if d.hint != "" {
-			text += ": " + d.hint
-		}
-		s.to.Warn(schema.CodeNoEffect, text)
+	case d.Class == Tuning && global && !strings.EqualFold(out, d.Default):
+		s.to.Warn(schema.CodeNoEffect, fmt.Sprintf("setting %s has no effect in Scree", d.Name))
 	}
 	return out, nil
 }

@@ -8,13 +8,25 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 )
 
-// currentModes are the SQL modes of MySQL 8, in the order in which it lists them. The parser also knows those that MySQL 8 has
-// removed, such as NO_AUTO_CREATE_USER. They are accepted for the sake of older dumps, and have no effect of their own.
+// currentModes are the supported SQL modes of MySQL 8, in the order in which it lists them. The parser also knows those that
+// MySQL 8 has removed, such as NO_AUTO_CREATE_USER. They are accepted for the sake of older dumps, and have no effect of their own.
 var currentModes = []string{
 	"REAL_AS_FLOAT", "PIPES_AS_CONCAT", "ANSI_QUOTES", "IGNORE_SPACE", "ONLY_FULL_GROUP_BY", "NO_UNSIGNED_SUBTRACTION",
 	"NO_DIR_IN_CREATE", "ANSI", "NO_AUTO_VALUE_ON_ZERO", "NO_BACKSLASH_ESCAPES", "STRICT_TRANS_TABLES", "STRICT_ALL_TABLES",
 	"NO_ZERO_IN_DATE", "NO_ZERO_DATE", "ALLOW_INVALID_DATES", "ERROR_FOR_DIVISION_BY_ZERO", "TRADITIONAL", "HIGH_NOT_PRECEDENCE",
-	"NO_ENGINE_SUBSTITUTION", "PAD_CHAR_TO_FULL_LENGTH",
+	"NO_ENGINE_SUBSTITUTION",
+}
+
+// refusedModes are the other modes of MySQL 8, with what to do instead.
+var refusedModes = map[string]string{
+	"PAD_CHAR_TO_FULL_LENGTH":  "use RPAD() to pad CHAR values",
+	"TIME_TRUNCATE_FRACTIONAL": "fractions of seconds are rounded",
+}
+
+// SQLModeInForce returns a recorded value of sql_mode without the modes that SET refuses. A stored program may have them from a
+// replication source or an earlier release.
+func SQLModeInForce(val string) string {
+	return strings.Join(slices.DeleteFunc(strings.Split(val, ","), func(name string) bool { return refusedModes[name] != "" }), ",")
 }
 
 // PortableSQLMode spells a value of sql_mode as MySQL 8 does, without the modes that it refuses. Stored programs are shown with it,
@@ -28,10 +40,16 @@ func PortableSQLMode(val string) string {
 // checkSQLMode returns the portable spelling, followed by the removed modes that val names itself.
 func checkSQLMode(_, val string) (string, error) {
 	text, _, err := ParseSQLMode(val)
+	given := strings.Split(strings.ToUpper(strings.TrimSpace(val)), ",")
+	for _, name := range slices.Concat(given, strings.Split(text, ",")) {
+		if instead := refusedModes[name]; instead != "" {
+			return "", refuse("sql_mode = "+name, "want a value without this mode ("+instead+")")
+		}
+	}
 	if err != nil {
 		return "", err
 	}
-	names, given := []string{PortableSQLMode(text)}, strings.Split(strings.ToUpper(strings.TrimSpace(val)), ",")
+	names := []string{PortableSQLMode(text)}
 	for name := range strings.SplitSeq(text, ",") {
 		if !slices.Contains(currentModes, name) && slices.Contains(given, name) {
 			names = append(names, name)

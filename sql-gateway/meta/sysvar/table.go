@@ -37,7 +37,7 @@ const (
 	maxStaleness   = 1 << 31 // seconds
 )
 
-// effective are the variables that code reads, and those that can only have the value that is true of Scree.
+// effective are the variables that code reads. mysql.cnf and tidb.cnf have the others.
 var effective = []*Definition{
 	// Connections
 	text("character_set_client", mysql.DefaultCharset).means(checkCharset),
@@ -89,7 +89,7 @@ var effective = []*Definition{
 	text("binlog_row_value_options", ""),
 	onOff("binlog_rows_query_log_events", "OFF"),
 	onOff("binlog_transaction_compression", "OFF"),
-	text("gtid_purged", "").only(Global),
+	text("gtid_purged", "").only(Global).means(checkPurged).merges(mergePurged),
 	number("server_id", 1, 0, 1<<32-1).only(Global),
 	onOff("sql_log_bin", "ON").only(Session),
 
@@ -102,13 +102,11 @@ var effective = []*Definition{
 	onOff("autocommit", "ON"),
 	oneOf("completion_type", "NO_CHAIN", "NO_CHAIN", "CHAIN", "RELEASE"),
 	onOff("foreign_key_checks", "ON"),
-	onOff("tidb_enable_foreign_key", "ON").only(Global).means(unsupportedValues("OFF")),
 	number("innodb_lock_wait_timeout", 50, 1, 3600),
 	number("lock_wait_timeout", YearSeconds, 1, YearSeconds),
 	onOff("read_only", "OFF").only(Global),
 	onOff("super_read_only", "OFF").only(Global).also("tidb_super_read_only"),
 	onOff("tidb_super_read_only", "OFF").only(Global).also("super_read_only"),
-	onOff("offline_mode", "OFF").only(Global).means(unsupportedValues("ON")),
 	oneOf("tidb_dml_type", "standard", "standard", "bulk").only(Session),
 	onOff("tidb_enable_shared_lock_promotion", "OFF"),
 	number("tidb_idle_transaction_timeout", 0, 0, YearSeconds),
@@ -143,7 +141,7 @@ var effective = []*Definition{
 	number("max_error_count", 1024, 0, 1024), // no more are kept
 	number("max_execution_time", 0, 0, 1<<31-1),
 	number("max_join_size", maxInt63, 1, maxInt63),
-	onOff("sql_auto_is_null", "OFF").means(unsupportedValues("ON")).but("tidb_enable_noop_functions"),
+	text("optimizer_switch", defaultSwitches).listOf(checkSwitches).merges(mergeSwitches),
 	onOff("sql_big_selects", "ON"),
 	text("sql_mode", defaultSQLMode).listOf(checkSQLMode),
 	onOff("sql_notes", "ON"),
@@ -152,7 +150,6 @@ var effective = []*Definition{
 	onOff("sql_safe_updates", "OFF"),
 	number("sql_select_limit", maxInt63, 0, maxInt63),
 	onOff("tidb_enable_non_prepared_plan_cache", "ON"),
-	onOff("tidb_enable_noop_functions", "OFF"),
 	onOff("tidb_enable_prepared_plan_cache", "ON"),
 	number("tidb_session_plan_cache_size", 100, 1, 100_000),
 	onOff("scree_vectors_as_text", "OFF"),
@@ -285,8 +282,10 @@ func (d *Definition) means(check func(name, val string) (string, error)) *Defini
 	return d
 }
 
-// but names a switch that makes a warning of the check's error.
-func (d *Definition) but(unless string) *Definition { d.warnOnlyIf = unless; return d }
+func (d *Definition) merges(merge func(current, val string) string) *Definition {
+	d.merge = merge
+	return d
+}
 
 func (d *Definition) ofGC() *Definition { d.gc = true; return d.only(Global) }
 

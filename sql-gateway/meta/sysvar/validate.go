@@ -3,7 +3,6 @@ package sysvar
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -103,15 +102,17 @@ func parseOffset(name string) (*time.Location, error) {
 	return time.FixedZone("", total*60), nil // for an unnamed zone, plans carry the offset
 }
 
-// unsupportedValues returns a validator that rejects vals. Users would rely on the behaviour of those values, so they cannot be
-// ignored.
-func unsupportedValues(vals ...string) func(name, val string) (string, error) {
-	return func(name, got string) (string, error) {
-		if slices.Contains(vals, got) {
-			return "", sqlerr.NotSupported("%s = %s", name, got)
-		}
-		return got, nil
+// mergePurged adds a GTID set that begins with "+", as in a dump, to the current one.
+func mergePurged(current, val string) string {
+	if added, ok := strings.CutPrefix(strings.TrimSpace(val), "+"); ok {
+		return current + "," + added
 	}
+	return val
+}
+
+// checkPurged returns a GTID set without white space, and without the "+" that release 0.8.0 stored.
+func checkPurged(_, val string) (string, error) {
+	return strings.Trim(strings.Join(strings.Fields(val), ""), "+,"), nil
 }
 
 // checkRatio validates a fraction of modified rows, which must not be 0.

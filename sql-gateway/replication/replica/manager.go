@@ -41,6 +41,8 @@ type Options struct {
 	// consumes sql_replica_skip_counter with them.
 	Variable       func(name string) int64
 	ResetVariables func(ctx context.Context, names ...string) error
+	// Purged returns the GTID set that was assigned to gtid_purged: the transactions that the cluster has from a dump.
+	Purged func() string
 }
 
 // Manager runs the replication channels that this gateway leads. The goroutine that calls Run owns running and cluster. Other

@@ -40,6 +40,9 @@ func (c control) changeSource(edit *Edit, stmt *dialect.ReplicationStmt) error {
 	if err := set.check(); err != nil {
 		return err
 	}
+	if ch.AutoPosition && at.GTIDs == "" && !set.hasGTIDs {
+		at.GTIDs = c.Purged()
+	}
 	if created {
 		ch.SourceExpiresRows = ch.Host == ""
 	}
@@ -64,6 +67,7 @@ type sourceOptions struct {
 	host       string // host and port are the values from before the statement
 	port       uint16
 	positioned bool // the statement sets a log file or position
+	hasGTIDs   bool // the statement has SOURCE_GTID_SET
 }
 
 func (s *sourceOptions) apply(o dialect.ReplicationOption) (err error) {
@@ -98,7 +102,7 @@ func (s *sourceOptions) apply(o dialect.ReplicationOption) (err error) {
 	case "use_gtid": // MariaDB's
 		ch.AutoPosition = !strings.EqualFold(text, "no")
 	case "gtid_set":
-		s.at.GTIDs = strings.Join(strings.Fields(text), "")
+		s.at.GTIDs, s.hasGTIDs = strings.Join(strings.Fields(text), ""), true
 		err = CheckGTIDs(s.at.GTIDs)
 	case "connect_retry":
 		ch.ConnectRetry = int(number(1 << 31))
