@@ -22,7 +22,7 @@ import (
 
 // looseReader implements a loose index scan. Of the keys that share their first columns it returns the first few, and the last if
 // that is needed, and seeks past the others. The executor above the scan is unchanged, so it does not matter which further keys
-// are returned, and a store of an earlier release reads all keys for the same result.
+// are returned.
 type looseReader struct {
 	r       *rangeReader
 	start   int // the length of the keys' table or index prefix

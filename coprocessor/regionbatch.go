@@ -29,7 +29,7 @@ import (
 //     row store and build their columns in parallel.
 //   - A region error or a lock without BatchResponses: it concerns the request's own region.
 //   - Another error with BatchResponses: the query has failed, possibly after some rows.
-//   - Another error without BatchResponses: the batch was refused before any row, as all are by stores up to 0.6.0.
+//   - Another error without BatchResponses: the batch was refused before any row.
 
 // streamBatch is Endpoint.stream for a request with tasks.
 func (e *Endpoint) streamBatch(

@@ -61,7 +61,7 @@ func (wr *writer) SubmitWhole(writes []storage.RegionWrite) (outcome <-chan erro
 		if len(writes) == 1 {
 			return wr.Submit(writes[0].At, writes[0].Mods, writes[0].WriteOptions)
 		}
-		if len(writes) > partsMax || len(wr.router.writeLoops) > 1 || !wr.replicatesAtomic() {
+		if len(writes) > partsMax || len(wr.router.writeLoops) > 1 {
 			return nil, storage.ErrApart
 		}
 		w.replicated = true

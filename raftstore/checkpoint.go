@@ -14,7 +14,7 @@ import (
 
 // A checkpoint is a raft entry at which each replica keeps a view of its data, so that the replicas of a region that is being
 // written can be compared at one applied index. It is a write without changes whose conf_ver, which writes do not use, is
-// checkpointConfVer. Stores of earlier releases apply it as an empty write.
+// checkpointConfVer.
 
 const (
 	checkpointConfVer = math.MaxUint64

@@ -186,8 +186,7 @@ func (c *cluster) start(id uint64) {
 	cfg := c.cfg
 	cfg.StoreID = id
 	m := boot(c.t, c.fs[id], cfg, raftstore.Deps{
-		Transport: c.net.port(id), Placement: c.pd, Guard: c.guards[id], Observer: c.watch, AtomicWrites: func() bool { return true },
-		Handovers: func() bool { return true },
+		Transport: c.net.port(id), Placement: c.pd, Guard: c.guards[id], Observer: c.watch,
 	})
 	if id == 1 && !c.bootstrapped {
 		c.bootstrapped = true

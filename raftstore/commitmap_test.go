@@ -98,8 +98,11 @@ func TestObserverKeepsVersionThatReplacesLock(t *testing.T) {
 				last = m.Op
 			}))
 		}
-		deps := raftstore.Deps{Observer: w, Ingests: func() bool { return ingests }}
-		m := boot(t, vfs.NewMem(), raftstore.Config{StoreID: 1, TableBytesMin: 1}, deps)
+		cfg := raftstore.Config{StoreID: 1}
+		if ingests {
+			cfg.TableBytesMin = 1
+		}
+		m := boot(t, vfs.NewMem(), cfg, raftstore.Deps{Observer: w})
 		require.NoError(t, m.store.Bootstrap(firstRegion()))
 		require.NoError(t, m.store.Start())
 		awaitLeader(t, m.store, 1)

@@ -40,7 +40,7 @@ type Config struct {
 	SplitBytes uint64 // size of the parts that a grown region is split into, 256 MiB
 	MaxBytes   uint64 // size at which a region is split, 384 MiB
 
-	// TableBytesMin is the size from which the dense or appended puts of a write become SSTables: 1 MiB. See Deps.Ingests.
+	// TableBytesMin is the size from which the dense or appended puts of a write become SSTables: 1 MiB.
 	TableBytesMin int
 
 	EntryBytesMax   int   // of one write, 64 MiB; larger ones fail with RaftEntryTooLarge
@@ -113,22 +113,15 @@ type Deps struct {
 	Observer  Observer      // nil: nobody is told
 	Guard     ReadGuard     // nil: all questions of reads are answered by consent
 	Writes    WriteObserver // nil: nobody looks
-	Ingests   func() bool   // tells whether all stores of the cluster know ingestions; nil: they do not
-	// IngestsLocks reports whether they can all ingest locks too; nil: they cannot.
-	IngestsLocks func() bool
 	// EvictsSlow reports whether leaders are to leave slow stores; nil: they are.
 	EvictsSlow func() bool
 	// CPUDelay returns how long a goroutine usually waits for a CPU; nil: overload.Delay.
 	CPUDelay func() time.Duration
-	// AtomicWrites reports whether they all know replicated atomic writes; nil: they do not.
-	AtomicWrites func() bool
-	// Handovers reports whether they all know the entries of a handover; nil: they do not.
-	Handovers func() bool
-	Clock     Clock        // nil: SystemClock
-	Slowdown  func() int   // by how much timeouts are stretched, see slowdown.go; nil: overload.Factor
-	Tasks     Tasks        // nil: goroutines; see Stepper
-	Rand      *rand.Rand   // spreads periodic work; nil: not spread
-	Logger    *slog.Logger // nil: slog.Default()
+	Clock    Clock        // nil: SystemClock
+	Slowdown func() int   // by how much timeouts are stretched, see slowdown.go; nil: overload.Factor
+	Tasks    Tasks        // nil: goroutines; see Stepper
+	Rand     *rand.Rand   // spreads periodic work; nil: not spread
+	Logger   *slog.Logger // nil: slog.Default()
 }
 
 // Receiver is a store as a transport sees it: *Store.
@@ -330,18 +323,6 @@ func (d Deps) withDefaults() Deps {
 	}
 	if d.Writes == nil {
 		d.Writes = noWrites{}
-	}
-	if d.IngestsLocks == nil {
-		d.IngestsLocks = func() bool { return false }
-	}
-	if d.Handovers == nil {
-		d.Handovers = func() bool { return false }
-	}
-	if d.AtomicWrites == nil {
-		d.AtomicWrites = func() bool { return false }
-	}
-	if d.Ingests == nil {
-		d.Ingests = func() bool { return false }
 	}
 	if d.EvictsSlow == nil {
 		d.EvictsSlow = func() bool { return true }

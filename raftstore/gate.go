@@ -19,7 +19,7 @@ type noGate struct{}
 func (noGate) Header(uint64) []byte                       { return nil }
 func (noGate) Admit(uint64, []byte) (admit, respond bool) { return true, false }
 
-// SendHeader sends a store an empty message with the gate's header. Earlier releases drop it.
+// SendHeader sends a store an empty message with the gate's header.
 func (rt *router) SendHeader(to uint64) {
 	rt.sender.Send(&raft_serverpb.RaftMessage{
 		FromPeer: &metapb.Peer{StoreId: rt.cfg.StoreID}, ToPeer: &metapb.Peer{StoreId: to}, ExtraCtx: rt.gate.Header(to),

@@ -135,9 +135,7 @@ func (wr *writer) HandOver(ctx context.Context, at storage.Region, state []byte)
 		return err
 	}
 	of := leadershipID{at.Term, region.RegionEpoch.Version}
-	if p.lineage.set(of, state); !wr.replicatesHandovers() {
-		return nil
-	}
+	p.lineage.set(of, state)
 	size := min(entryBytesMax*4, wr.cfg.EntryBytesMax/2)
 	count := (len(state) + size - 1) / size
 	for i := 0; i < count && err == nil; i++ {
@@ -156,9 +154,7 @@ func (wr *writer) WithdrawHandover(ctx context.Context, at storage.Region) error
 		return err
 	}
 	of := leadershipID{at.Term, region.RegionEpoch.Version}
-	if p.lineage.set(of, nil); !wr.replicatesHandovers() {
-		return nil
-	}
+	p.lineage.set(of, nil)
 	return wr.router.propose(ctx, p, handoverProposal(of, handoverWithdrawal))
 }
 
@@ -180,7 +176,7 @@ func (l *applyLoop) succeedInTerm(a *applier, term uint64) {
 	case !leads:
 		p.lineage.begin(now, brokenAt)
 	default:
-		if s.States = [][]byte{state}; len(a.current.Peers) > 1 && l.store.replicatesHandovers() {
+		if s.States = [][]byte{state}; len(a.current.Peers) > 1 {
 			pr := handoverProposal(leadershipID{term, a.current.RegionEpoch.Version}, handoverAdoption)
 			pr.done = make(chan error, 1) // without it, the followers only assume less
 			l.store.router.submit(p, pr)

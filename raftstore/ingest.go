@@ -29,8 +29,6 @@ type ingester struct {
 	cfg  *Config
 	log  *slog.Logger
 	data *engine.Engine
-	// ingests and ingestsLocks are those of Deps.
-	ingests, ingestsLocks func() bool
 
 	ingested atomic.Int64 // bytes of ingest entries applied since flushIngested last flushed
 }

@@ -112,11 +112,8 @@ func TestIngestChecksRegion(t *testing.T) {
 
 // The dense or appended puts of a large write are ingested as SSTables and the rest is applied normally, with the same result.
 func TestLargeWriteIsIngested(t *testing.T) {
-	d, upgraded := openDisk(t, vfs.NewMem()), true
-	s, err := Open(Config{StoreID: 1, TableBytesMin: 12}, Deps{
-		Data: d.data, Log: d.log, Logger: slog.New(slog.DiscardHandler), Ingests: func() bool { return true },
-		IngestsLocks: func() bool { return upgraded },
-	})
+	d := openDisk(t, vfs.NewMem())
+	s, err := Open(Config{StoreID: 1, TableBytesMin: 12}, Deps{Data: d.data, Log: d.log, Logger: slog.New(slog.DiscardHandler)})
 	require.NoError(t, err)
 	require.NoError(t, s.Bootstrap(testRegion()))
 	startLeading(t, s)
@@ -159,10 +156,6 @@ func TestLargeWriteIsIngested(t *testing.T) {
 			}
 		}
 	}
-	upgraded = false
-	mods := locks("for an old store", "j1", "j2")
-	tables, _ := s.extractTables(mods, writeBytes(mods))
-	require.Nil(t, tables)
 	require.NoError(t, s.Stop())
 	d.close(t)
 }

@@ -35,7 +35,7 @@ var tableFamilies = [...]storage.CF{storage.CFDefault, storage.CFLock, storage.C
 // appeared, and count for no reader before their long values are there, because the transaction cannot commit until then. That
 // holds for prepared versions too, whose span an earlier write has added.
 func (ig *ingester) extractTables(mods []storage.Modify, size int) (*Tables, []storage.Modify) {
-	if size < ig.cfg.TableBytesMin || !ig.ingests() {
+	if size < ig.cfg.TableBytesMin {
 		return nil, mods
 	}
 	families, ok := describePuts(mods)
@@ -106,9 +106,6 @@ func (f *familyPuts) add(m *storage.Modify) {
 // selectPuts selects all puts of a family if they are dense, and otherwise those beyond the existing keys of their span, as in a
 // load of ascending rows with random index keys. Such an SSTable goes directly to the bottom level.
 func (ig *ingester) selectPuts(cf storage.CF, f *familyPuts) error {
-	if cf == storage.CFLock && !ig.ingestsLocks() {
-		return nil
-	}
 	existing, err := ig.data.ApproximateBytes(cf, f.first, f.last)
 	if err != nil {
 		return err

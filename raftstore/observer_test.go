@@ -280,7 +280,7 @@ func TestErasureOfRegions(t *testing.T) {
 // pairs of ingested SSTables.
 func TestAppliedWritesAreReported(t *testing.T) {
 	w := newWitness()
-	m := boot(t, vfs.NewMem(), raftstore.Config{StoreID: 1}, raftstore.Deps{Observer: w, Ingests: func() bool { return true }})
+	m := boot(t, vfs.NewMem(), raftstore.Config{StoreID: 1}, raftstore.Deps{Observer: w})
 	defer m.stop()
 	require.NoError(t, m.store.Bootstrap(firstRegion()))
 	require.NoError(t, m.store.Start())

@@ -13,7 +13,7 @@ import (
 )
 
 // This file connects a store to its slowstore.Detector. The detector's packets are the context of raft messages with region ID 0,
-// whose type selects the transport's connection. Release 0.6 drops such messages.
+// whose type selects the transport's connection.
 
 // prober is the state of the detector's rounds. The caller of Store.tick owns it.
 type prober struct {

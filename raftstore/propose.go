@@ -21,8 +21,6 @@ type writer struct {
 	admission *admission
 	health    *health
 	ingester  *ingester
-	// These are Deps.AtomicWrites and Deps.Handovers.
-	replicatesAtomic, replicatesHandovers func() bool
 }
 
 // proposal is a command on its way through the log.

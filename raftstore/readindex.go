@@ -26,7 +26,7 @@ import (
 //
 // Raft matches acknowledgements of heartbeats to requests by their context alone. If a context came twice, a late acknowledgement
 // of the first would confirm the second and all reads before it, also at a leader that has been deposed (etcd-io/etcd#20418).
-// The network may duplicate a request, and a peer of 0.4.0 repeats its contexts. The leader therefore appends a nonce to the
+// The network may duplicate a request. The leader therefore appends a nonce to the
 // context of another peer, and removes it from the response.
 const (
 	readNameBytes   = 24

@@ -105,11 +105,10 @@ func assemble(config Config, d Deps) *Store {
 	s.admission = &admission{cfg: cfg, log: log}
 	s.health = &health{cfg: cfg, clock: d.Clock, log: log, data: d.Data, raftLog: d.Log}
 	s.repairs = &repairs{log: log, data: d.Data, sup: s.sup, regions: s.regions}
-	s.ingester = &ingester{cfg: cfg, log: log, data: d.Data, ingests: d.Ingests, ingestsLocks: d.IngestsLocks}
+	s.ingester = &ingester{cfg: cfg, log: log, data: d.Data}
 	s.reader = &reader{cfg: cfg, clock: d.Clock, data: d.Data, sup: s.sup, router: s.router}
 	s.writer = &writer{
 		cfg: cfg, sup: s.sup, router: s.router, admission: s.admission, health: s.health, ingester: s.ingester,
-		replicatesAtomic: d.AtomicWrites, replicatesHandovers: d.Handovers,
 	}
 	s.snapshotter = &snapshotter{cfg: cfg, raftLog: d.Log, sup: s.sup, router: s.router, sending: make(chan struct{}, snapshotsOut)}
 	s.splitter = &splitter{

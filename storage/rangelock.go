@@ -111,7 +111,7 @@ func IsLapsedCheck(req *kvrpcpb.PessimisticLockRequest) bool { return req.LockOn
 
 // SetLeaderCheck has OpUnlockRanges, OpRenewRanges or OpReleaseRanges return a region error if another store may have or get the
 // locks in its ranges. The operation takes effect on this store nevertheless. Each range lies in one region, and the first in that
-// of the request. Stores of 0.7.0 ignore the mark, and hand over no range locks.
+// of the request.
 func SetLeaderCheck(req *kvrpcpb.PessimisticLockRequest) { req.ReturnValues = true }
 
 // HasLeaderCheck reports whether SetLeaderCheck has marked a request.

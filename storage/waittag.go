@@ -37,7 +37,7 @@ func (t WaitTag) Encode() (tag [WaitTagLen]byte) {
 	return tag
 }
 
-// DecodeWaitTag returns false for the tag of another client library, or of release 0.4.0.
+// DecodeWaitTag returns false for the tag of another client library.
 func DecodeWaitTag(tag []byte) (t WaitTag, ok bool) {
 	if len(tag) != WaitTagLen || tag[0] != 0 {
 		return t, false

@@ -35,7 +35,7 @@ func (f *ctlFlags) canStop() *cobra.Command {
 		Short: "Exit with status 0 if a node or another process may be stopped without costing a majority",
 		Long: "Exits with status 0 if the placement drivers and all regions keep their majorities without a process, and otherwise\n" +
 			"prints the reason. ADDRESS is an HTTP port of the process: 10080 of a node or gateway, 20180 of a store, or 2379 of a\n" +
-			"placement driver. The default is 127.0.0.1:10080. For a process of 0.4.0 or 0.5.0 that runs no placement driver, give --pd.",
+			"placement driver. The default is 127.0.0.1:10080.",
 		Example: "  scree ctl can-stop 10.0.0.1:10080\n  scree ctl can-stop --wait --reserve && systemctl restart scree@node",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -44,7 +44,6 @@ func (f *ctlFlags) canStop() *cobra.Command {
 				return err
 			}
 			q := stopQuestion{client: instances.New(nil, secure), addr: append(args, "127.0.0.1:10080")[0], method: http.MethodGet}
-			q.cluster, q.hasPD = f.cluster, cmd.Flags().Changed("pd")
 			if q.progress = cmd.ErrOrStderr(); reserve {
 				q.method = http.MethodPost
 			}
@@ -64,10 +63,7 @@ func (f *ctlFlags) canStop() *cobra.Command {
 type stopQuestion struct {
 	client       *instances.Client
 	addr, method string
-	// cluster is for survey. Unless hasPD is set, the process's own placement driver replaces its address.
-	cluster  clusterFlags
-	hasPD    bool
-	progress io.Writer // gets the reasons for waiting, and the warning of a yes
+	progress     io.Writer // gets the reasons for waiting, and the warning of a yes
 }
 
 // run asks once, or with wait for as long as the process refuses or is too slow.
@@ -96,50 +92,13 @@ func (q stopQuestion) ask(ctx context.Context) (again bool, err error) {
 	refusal, answered := errors.AsType[*instances.StatusError](err)
 	switch {
 	case err == nil:
-		_, warning, _ := strings.Cut(strings.TrimSpace(string(answer)), "\n")
-		q.warn(warning)
+		if _, warning, _ := strings.Cut(strings.TrimSpace(string(answer)), "\n"); warning != "" {
+			fmt.Fprintln(q.progress, "warning:", warning)
+		}
 		return false, nil
 	case answered && refusal.Code == http.StatusServiceUnavailable:
 		return true, fmt.Errorf("%s may not be stopped: %s", q.addr, refusal.Text)
-	case errors.Is(err, instances.ErrOldRelease):
-		return q.survey(ctx)
 	}
 	err = fmt.Errorf("cannot ask %s, which must be the port 10080, 20180 or 2379 of a running process: %w", q.addr, err)
 	return ctx.Err() != nil, err
-}
-
-func (q stopQuestion) warn(warning string) {
-	if warning != "" {
-		fmt.Fprintln(q.progress, "warning:", warning)
-	}
-}
-
-// survey is ask for a process of a release before 0.6.0. It does the check that later releases do themselves.
-func (q stopQuestion) survey(ctx context.Context) (again bool, err error) {
-	p, err := findOldProcess(ctx, q.client, q.addr)
-	switch {
-	case err != nil:
-		return false, fmt.Errorf("cannot ask %s, which must be the port 10080, 20180 or 2379 of release 0.4.0 or later: %w", q.addr, err)
-	case q.method == http.MethodPost:
-		return false, fmt.Errorf("the release of %s cannot reserve a stop: omit --reserve, and stop one process at a time", q.addr)
-	case !q.hasPD:
-		q.cluster.pd = p.driverAddr()
-	}
-	err = q.cluster.use(ctx, func(ctx context.Context, c connection) error {
-		all, err := instances.New(c.pd, c.secure).List(ctx)
-		if err != nil {
-			return err
-		}
-		target, err := p.target(ctx, q.client, all)
-		if err != nil {
-			return err
-		}
-		warning, err := stopcheck.New(c.pd, c.secure).Check(ctx, target)
-		q.warn(warning)
-		return err
-	})
-	if err != nil {
-		return true, fmt.Errorf("%s may not be stopped: %w", q.addr, err)
-	}
-	return false, nil
 }

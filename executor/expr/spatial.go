@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/spatial"
-	"github.com/scree-db/scree/internal/feature"
 )
 
 // Signatures for geometries.
@@ -61,8 +60,6 @@ type SpatialFunction struct {
 	Sets bool
 	// Intersecting is true for a predicate that only holds if the bounding rectangles of its arguments intersect, or both are empty.
 	Intersecting bool
-	// Feature must be active before a statement or a table calls the function.
-	Feature feature.Feature
 
 	row func(c spatialCall) error
 }

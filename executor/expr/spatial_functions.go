@@ -7,7 +7,6 @@ import (
 
 	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/internal/feature"
 )
 
 // SpatialFunctions returns the spatial functions by their lower-case SQL names. The map must not be modified.
@@ -15,18 +14,14 @@ func SpatialFunctions() map[string]SpatialFunction { return spatialFunctions() }
 
 var spatialFunctions = sync.OnceValue(func() map[string]SpatialFunction {
 	all := map[string]SpatialFunction{}
-	add := func(needs feature.Feature, families ...spatialFamily) {
-		for _, family := range families {
-			for names, f := range family {
-				f.Feature = needs
-				for name := range strings.FieldsSeq(names) {
-					all[name] = f
-				}
+	families := []spatialFamily{spatialConstructors(), spatialFormats(), spatialAccessors(), spatialRelations(), spatialOperations()}
+	for _, family := range families {
+		for names, f := range family {
+			for name := range strings.FieldsSeq(names) {
+				all[name] = f
 			}
 		}
 	}
-	add(feature.SpatialTypes, spatialConstructors(), spatialFormats(), spatialAccessors(), spatialRelations())
-	add(feature.SpatialOperations, spatialOperations())
 	return all
 })
 

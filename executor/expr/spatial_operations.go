@@ -2,7 +2,7 @@ package expr
 
 import "github.com/scree-db/scree/codec/spatial"
 
-// spatialOperations has the planar functions that need feature.SpatialOperations.
+// spatialOperations has the planar functions that combine, compare and validate geometries.
 func spatialOperations() spatialFamily {
 	equals := ofGeometries("gg", SpatialTruth, func(c spatialCall, a, b spatial.Value) error {
 		if err := spatial.CheckPlanar(a, b); err != nil {

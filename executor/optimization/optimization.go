@@ -111,13 +111,10 @@ type UnknownError struct{ Name string }
 
 func (e *UnknownError) Error() string { return fmt.Sprintf("unknown optimization %q", e.Name) }
 
-// byName maps names to sets. "all" stands for every fast path and rule, and a removed optimization for none. It is built on first
-// use, when all optimizations have been declared.
+// byName maps names to sets. "all" stands for every fast path and rule. It is built on first use,
+// when all optimizations have been declared.
 var byName = sync.OnceValue(func() map[string][]ID {
 	m := map[string][]ID{"all": All(), SizeThresholds.String(): {SizeThresholds}}
-	for _, removed := range []string{"columnar_load", "exchange_rollup", "native_lock", "semi_join_to_aggregation"} {
-		m[removed] = nil
-	}
 	for _, id := range All() {
 		m[id.String()] = []ID{id}
 	}

@@ -221,23 +221,6 @@ func TestSoleProcessFollowsItsClock(t *testing.T) {
 	})
 }
 
-func TestPreviousReleaseVotesWithItsDateHeader(t *testing.T) {
-	eachDirection(t, func(t *testing.T, skew time.Duration) {
-		n := threeNodes()
-		n.Old = []string{"b:1", "c:1"}
-		n.Start(t, "b:1", 0)
-		n.Start(t, "c:1", 0)
-		time.Sleep(900 * time.Millisecond)
-		a := n.Start(t, "a:1", 0)
-		a.Compare(t.Context())
-		requireRight(t, clusterclock.Confirmed, a)
-		a.Stop()
-		a = n.Start(t, "a:1", skew)
-		a.Compare(t.Context())
-		requireRight(t, clusterclock.Outlier, a)
-	})
-}
-
 // Messages take up to 8 s, processes restart, and one clock steps at random. No right clock is ever an outlier, and no process ever
 // ages data by a time that is far ahead.
 func TestRandomFaults(t *testing.T) {

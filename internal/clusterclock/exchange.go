@@ -204,13 +204,12 @@ func (c *Clock) roundTrip(ctx context.Context, n Network, addr string, p *peer) 
 	sent := request.Elapsed
 	s.own, request.Run, request.Elapsed = c.own, p.last.Run, p.last.Elapsed+sent-p.received
 	c.mu.Unlock()
-	response, precision, err := n.send(ctx, addr, request)
+	response, err := n.send(ctx, addr, request)
 	if err != nil {
 		return s, err
 	}
 	_, received := c.source()
 	s.reading, s.first = response.reading(sent, received), response.Voter != "" && response.Run != request.Run
-	s.clock.hi += precision
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p.last, p.received = response, received
@@ -220,32 +219,27 @@ func (c *Clock) roundTrip(ctx context.Context, n Network, addr string, p *peer) 
 	return s, nil
 }
 
-// send returns the response to a request, and by how much its Wall may be rounded down. Release 0.7 lacks the route, but dates its
-// refusal.
-func (n Network) send(ctx context.Context, addr string, request message) (response message, precision time.Duration, err error) {
+// send returns the response to a request.
+func (n Network) send(ctx context.Context, addr string, request message) (response message, err error) {
 	body, err := json.Marshal(request)
 	if err != nil {
-		return response, 0, err
+		return response, err
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, n.Scheme+"://"+addr+Path, bytes.NewReader(body))
 	if err != nil {
-		return response, 0, err
+		return response, err
 	}
 	resp, err := n.Client.Do(req)
 	if err != nil {
-		return response, 0, err
+		return response, err
 	}
 	defer resp.Body.Close()
 	if body, err = io.ReadAll(io.LimitReader(resp.Body, messageBytesMax)); err != nil {
-		return response, 0, err
+		return response, err
 	}
-	if resp.StatusCode == http.StatusOK {
-		err = json.Unmarshal(body, &response)
-		return response, 0, err
+	if resp.StatusCode != http.StatusOK {
+		return response, fmt.Errorf("%s answers %s", addr, resp.Status)
 	}
-	date, err := http.ParseTime(resp.Header.Get("Date"))
-	if err != nil {
-		return response, 0, fmt.Errorf("%s without a date: %w", resp.Status, err)
-	}
-	return message{Wall: time.Duration(date.UnixNano())}, time.Second, nil
+	err = json.Unmarshal(body, &response)
+	return response, err
 }

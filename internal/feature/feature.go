@@ -6,11 +6,15 @@
 // upgrade, so its processes can return to their earlier release until then. Processes that do not support the cluster version are
 // refused.
 //
+// The cluster version is at least Floor. The placement driver raises an older one by itself, once all processes of earlier releases
+// have stopped, and clients refuse a cluster that still has one. The table therefore has only the rows above Floor.
+//
 // No other code compares releases: it asks a Gate. A Gate may lag behind the placement driver, so a process must be able to read
 // a feature's data before it sees that the feature is active.
 package feature
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -22,6 +26,10 @@ type Version uint32
 // Floor is the oldest cluster version under which this release runs: that of the last release, from which alone a rolling upgrade
 // works.
 const Floor Version = 8
+
+// ErrBelowFloor refuses to join running processes whose cluster version is below Floor.
+var ErrBelowFloor = errors.New("a rolling upgrade needs cluster version " + Floor.String() + ". If all processes run " + Floor.String() +
+	".0, run its scree ctl upgrade finalize first. Otherwise stop all processes of the cluster, then start them with this release")
 
 // String returns a text such as "0.6".
 func (v Version) String() string { return "0." + strconv.FormatUint(uint64(v), 10) }

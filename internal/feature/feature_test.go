@@ -9,22 +9,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Names are unique, and the rows of released versions stay.
+// Names are unique.
 func TestTable(t *testing.T) {
 	names := Names(0, Latest())
 	require.Len(t, slices.Compact(slices.Sorted(slices.Values(names))), len(table))
-	for v, count := range map[Version]int{2: 22, 3: 6, 4: 7, 5: 10, 6: 13, 7: 7, 8: 7} {
-		require.Len(t, Names(v-1, v), count, "version %s", v)
-	}
 }
 
 func TestVersionsOfStores(t *testing.T) {
-	released := map[string]Version{"8.5.0": 1, "8.5.2": 2, "8.5.3": 3, "8.5.4": 4, "8.5.6": 5, "8.5.7": 6, "8.5.8": 7, "8.5.9": 8}
-	for text, v := range released {
-		require.Equal(t, text, v.TiKV())
-		require.Equal(t, v, OfTiKV(text))
-	}
-	for text, v := range map[string]Version{"": 1, "unknown": 1, "8.5.1": 1, "8.5.5": 4, "9.0.0": Latest()} {
+	require.Equal(t, "8.5.9", Floor.TiKV())
+	for text, v := range map[string]Version{"": 0, "unknown": 0, "8.5.8": 0, "8.5.9": 8, "8.5.10": 9, "9.0.0": Latest()} {
 		require.Equal(t, v, OfTiKV(text), text)
 	}
 }
@@ -42,21 +35,25 @@ func TestVersionText(t *testing.T) {
 func TestGate(t *testing.T) {
 	var (
 		g       *Gate
-		cluster Version = 4
+		cluster = Floor
 		failure error
 	)
 	g = NewGate(0, func(context.Context) error { g.Advance(cluster); return failure })
-	require.False(t, g.Active(Users))
-	err := g.Require(t.Context(), VectorColumns)
+	f := Feature{Floor + 1, "sequences"}
+	require.False(t, g.Active(f))
+	err := g.Require(t.Context(), f)
 	require.True(t, IsInactive(err))
-	require.EqualError(t, err, "cluster version 0.5 is required for VECTOR columns, but the cluster has version 0.4: "+FinalizeHint)
-
-	cluster = 5
-	require.NoError(t, g.Require(t.Context(), VectorColumns))
-	cluster, failure = 2, errors.New("no leader")
-	require.ErrorIs(t, g.Require(t.Context(), StoredSyntax), failure)
-	require.NoError(t, g.Require(t.Context(), VectorColumns))
+	require.EqualError(t, err, "cluster version 0.9 is required for sequences, but the cluster has version 0.8: "+FinalizeHint)
+	failure = errors.New("no leader")
+	require.ErrorIs(t, g.Require(t.Context(), f), failure)
 	require.False(t, g.IsFinalized())
+
+	cluster, failure = Floor+1, nil
+	require.NoError(t, g.Require(t.Context(), f))
+	cluster, failure = Floor, errors.New("no leader")
+	require.NoError(t, g.Require(t.Context(), f))
+	require.ErrorIs(t, g.Refresh(t.Context()), failure)
+	require.True(t, g.Active(f))
 	g.Advance(Latest())
 	require.True(t, g.IsFinalized())
 	g.Advance(Latest() + 1)

@@ -7,7 +7,7 @@
 //	/scree/gc/query       the latest proposal; gateways watch it
 //	/scree/gc/answer/ID   the Answer of a gateway as JSON, attached to its lease
 //
-// A gateway answers once when it starts. One without an answer, such as one of release 0.5.0, is not waited for.
+// A gateway answers once when it starts. One without an answer is not waited for.
 package gcquery
 
 import (

@@ -17,7 +17,7 @@
 //
 //	'g' region u64, index u64   -> entry type u8, term u64, data
 //	'h' region u64              -> format u8 = 1, term u64, vote u64, commit u64, truncated index u64, truncated term u64
-//	'i' 0 u64                   -> stamp: bytes of the caller; earlier releases ignore it
+//	'i' 0 u64                   -> stamp: bytes of the caller
 //	'p' region u64              -> mark: bytes of the caller, the life-cycle note of a peer
 //	's' receipt u64, number u64 -> chunk of a received snapshot
 //

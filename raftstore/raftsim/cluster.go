@@ -40,8 +40,6 @@ type Options struct {
 
 // Cluster is machines on a network. It belongs to the goroutine of its World.
 type Cluster struct {
-	// BeforeAtomicWrites simulates a cluster version without replicated atomic writes.
-	BeforeAtomicWrites bool
 	// EvictionPaused lets leaders stay on slow stores.
 	EvictionPaused bool
 
@@ -213,8 +211,7 @@ func (m *Machine) open(first *metapb.Region) (err error) {
 		d = m.c.o.Deps(m)
 	}
 	m.Log = raftlog.New(m.log)
-	d.Data, d.Log, d.AtomicWrites = m.Data, m.Log, func() bool { return !m.c.BeforeAtomicWrites }
-	d.Handovers = d.AtomicWrites
+	d.Data, d.Log = m.Data, m.Log
 	d.Transport, d.Clock, d.Tasks, d.Logger = &port{m.c.net, m, m.life}, m.clock, m.Tasks, quiet
 	d.Slowdown, d.EvictsSlow = m.Slowdown, func() bool { return !m.c.EvictionPaused }
 	cfg := m.c.o.Raft

@@ -64,17 +64,6 @@ func (p *partners) submit() (outcome <-chan error, err error) {
 	return p.leader.Raft.SubmitWhole([]storage.RegionWrite{part(p.left, "a"), part(p.right, "z")})
 }
 
-// No part reaches a log before the cluster version allows it, whatever clients ask for.
-func TestAtomicWritesNeedTheClusterVersion(t *testing.T) {
-	withPartners(t, func(c *raftsim.Cluster, _ *raftsim.World, p *partners) error {
-		c.BeforeAtomicWrites = true
-		if _, err := p.submit(); !errors.Is(err, storage.ErrApart) {
-			return errors.Join(errors.New("the write is not refused"), err)
-		}
-		return nil
-	})
-}
-
 // A replica that skips a part by a snapshot still has the outcome for the other region.
 func TestSnapshotCarriesPartners(t *testing.T) {
 	withPartners(t, func(_ *raftsim.Cluster, w *raftsim.World, p *partners) error {

@@ -23,6 +23,6 @@
 // # Invariants
 //
 //   - A store suspects at most half of its peers. A symptom that all stores share, or one broken link, makes no store slow.
-//   - A store that has never sent a message of this package is not suspected. Release 0.6 drops them.
+//   - A store that has never sent a message of this package is not suspected.
 //   - Verdicts may be wrong or differ between stores. Callers must not depend on them for safety.
 package slowstore

@@ -35,17 +35,7 @@ const storageFormat = 8
 
 // at returns the identity with a cluster version, and with the format that keeps out releases which do not check that.
 func (id Ident) at(v feature.Version) Ident {
-	id.ClusterVersion = max(id.ClusterVersion, v)
-	switch {
-	case v >= feature.LockHandovers.Version():
-		id.Format = storageFormat
-	case v >= feature.AtomicWrites.Version():
-		id.Format = max(id.Format, 7)
-	case v >= feature.ValueDeltas.Version():
-		id.Format = max(id.Format, 6)
-	case v >= feature.LongWriteRecords.Version():
-		id.Format = max(id.Format, 5)
-	}
+	id.ClusterVersion, id.Format = max(id.ClusterVersion, v), storageFormat
 	return id
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/pd/claim"
 )
@@ -25,6 +26,11 @@ func (m *Member) Join(ctx context.Context, meta *metapb.Store) error {
 	bootstrapped, err := m.d.Driver.IsBootstrapped(ctx)
 	if err != nil {
 		return fmt.Errorf("check whether the cluster is bootstrapped: %w", err)
+	}
+	if bootstrapped && m.d.Features.Version() < feature.Floor { // fails unless the placement driver has raised the version
+		if err := m.d.Features.Refresh(ctx); err != nil {
+			return err
+		}
 	}
 	if !bootstrapped && !m.hasServed() || m.replicas.Bootstrapped() != nil {
 		if err := m.bootstrap(ctx, meta); err != nil {

@@ -16,7 +16,7 @@ import (
 // peersEvery is how often the file is written for stamps of the same processes.
 const peersEvery = 2 * time.Second
 
-// peersFile is the file PEERS in a store's directory, with the stamps and removals of all stores. Earlier releases ignore it.
+// peersFile is the file PEERS in a store's directory, with the stamps and removals of all stores.
 type peersFile struct {
 	fs      vfs.FS
 	path    string

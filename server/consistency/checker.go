@@ -147,7 +147,7 @@ func explain(err error) string {
 	if status.Code(err) == codes.Unavailable {
 		return "the store cannot be reached"
 	}
-	return checkrpc.Explain(err)
+	return status.Convert(err).Message()
 }
 
 var errNoReplica = status.Error(codes.InvalidArgument, "the request names no region or no peer")

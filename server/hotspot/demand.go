@@ -9,7 +9,7 @@ import (
 )
 
 // Demand is a node's report of the regions that its own sessions use, wherever these are led. It travels with the heartbeat of the
-// node's store, as gRPC metadata, which placement drivers of earlier releases ignore.
+// node's store, as gRPC metadata.
 type Demand struct {
 	// Member is the address of the node's placement driver, if it has one.
 	Member string `json:"member,omitempty"`

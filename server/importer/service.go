@@ -7,7 +7,7 @@
 // contents of the SSTables rather than their names, so only the leader's store needs them, and it stages them in memory.
 //
 // ImportRows also has the leader make columnar segments from the pairs. Over the network it adds the header columnsHeader and the
-// range of the SSTMeta to Write. A store of release 0.5.0 ignores both.
+// range of the SSTMeta to Write.
 package importer
 
 import (

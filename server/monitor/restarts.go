@@ -2,12 +2,10 @@ package monitor
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"slices"
 	"time"
 
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/internal/overload"
 )
 
@@ -30,7 +28,7 @@ func (r *restarts) refresh(ctx context.Context, suspected bool) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, overload.Stretch(restartsTimeout))
 	defer cancel()
-	if stores, err := r.list(ctx); err == nil || errors.Is(err, pdclient.ErrOldRelease) {
+	if stores, err := r.list(ctx); err == nil {
 		r.stores = stores
 	} else {
 		r.log.Debug("cannot list the stores that are restarting", "err", err)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/storage/autoinc"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -24,14 +23,7 @@ func (c *Cluster) startAutoInc(o ClusterOptions, own ...*Store) {
 	dialer.UseTLS(o.TLS)
 	dialer.UseRouter(c.client.Router())
 	client := kvclient.New(c.client, dialer, kvclient.Options{Logger: o.Logger, Zone: c.zone})
-	remote := func(ctx context.Context, message []byte) ([]byte, error) {
-		response, err := c.client.AutoIncrement(ctx, message)
-		if errors.Is(err, pdclient.ErrOldRelease) {
-			err = autoinc.ErrNoOwner
-		}
-		return response, err
-	}
-	c.autoInc.Start(autoinc.Options{Client: client, Sleep: clock.Sleep, Logger: o.Logger}, remote)
+	c.autoInc.Start(autoinc.Options{Client: client, Sleep: clock.Sleep, Logger: o.Logger}, c.client.AutoIncrement)
 	c.closeAutoIncClient = func() error { return errors.Join(client.Close(), dialer.Close()) }
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/clusterclock"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/authz"
@@ -221,6 +222,8 @@ func (c *Cluster) connect(ctx context.Context, o ClusterOptions) error {
 		}
 		if c.client, err = pdclient.Connect(ctx, addrs, opts); err == nil {
 			return c.confirmCluster(ctx)
+		} else if errors.Is(err, feature.ErrBelowFloor) {
+			return err
 		}
 		o.Logger.Info("waiting for the placement driver", "err", err)
 		select {

@@ -18,7 +18,7 @@ import (
 )
 
 // knownCluster is the file CLUSTER in the data directory. With it a process finds its cluster after all the machines that it was
-// configured with have been replaced. Earlier releases ignore it.
+// configured with have been replaced.
 type knownCluster struct {
 	ID uint64 `json:"cluster_id"`
 	// Configured has the addresses that the process was given. A gateway that is given others forgets the cluster.

@@ -49,9 +49,7 @@ type nodeDriver struct {
 
 	running    atomic.Pointer[driver]
 	lastOrders atomic.Pointer[receivedOrders]
-	// wanted is set while a leader of release 0.5 counts on a member here, because --join lists the node.
-	wanted  atomic.Bool
-	stopped chan struct{} // capacity 1; the running member has stopped itself
+	stopped    chan struct{} // capacity 1; the running member has stopped itself
 
 	// These belong to the start of the node, and then to run.
 	report    pdclient.NodeReport
@@ -116,12 +114,8 @@ func (n *nodeDriver) ready(ctx context.Context) error {
 	}
 	for _, m := range members {
 		if slices.ContainsFunc(m.PeerUrls, func(url string) bool { return strings.HasSuffix(url, "//"+n.report.PeerAddr) }) {
-			return fmt.Errorf("the placement driver of this node is a member, but does not run; if its data is lost and a node of "+
-				"release 0.5 leads, run scree ctl remove-member %s", n.report.Addr)
+			return errors.New("the placement driver of this node is a member, but does not run")
 		}
-	}
-	if n.wanted.Load() { // such a cluster cannot answer can-stop, so readiness has to protect its majority
-		return errors.New("the placement driver of this node has yet to join")
 	}
 	return nil
 }
@@ -201,17 +195,9 @@ func (n *nodeDriver) exchange(ctx context.Context) (pdclient.NodeOrders, error) 
 		n.refreshStandby(ctx)
 	}
 	orders, err := n.client.ReportNode(ctx, n.report)
-	if errors.Is(err, pdclient.ErrOldRelease) { // under a leader of release 0.5, the listed nodes are the members
-		n.wanted.Store(n.report.Listed)
-		if n.report.Listed && !pd.HasData(n.options.Dir) {
-			orders.Join = n.client.Drivers()
-		}
-		return orders, nil
-	}
 	if err != nil {
 		return pdclient.NodeOrders{}, err
 	}
-	n.wanted.Store(false)
 	n.lastOrders.Store(&receivedOrders{orders, time.Now()})
 	if err := n.book.update(func(k *knownCluster) { k.Nodes = orders.Nodes }); err != nil {
 		n.log.Debug("cannot record the addresses of the nodes", "err", err) // rememberDrivers retries, and warns

@@ -12,7 +12,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/pd/cluster"
 	"github.com/scree-db/scree/storage"
@@ -62,7 +61,7 @@ func (s *Store) Ready(ctx context.Context) error {
 	defer r.probing.Unlock()
 	if r.expected == nil {
 		switch missing, err := s.opts.PD.MissingReplicas(ctx, s.id); {
-		case err != nil && !errors.Is(err, pdclient.ErrOldRelease):
+		case err != nil:
 			return fmt.Errorf("count the missing replicas of the store: %w", err)
 		case missing > 0:
 			return fmt.Errorf("%d regions have too few replicas, and are yet to be copied to this store; "+

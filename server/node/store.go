@@ -317,13 +317,11 @@ func (s *Store) openRaft(context.Context) error {
 	s.raftLog = raftlog.New(s.logs)
 	raft, err := raftstore.Open(cfg, raftstore.Deps{
 		Data: s.data, Log: s.raftLog, Transport: s.paceSnapshots(s.transport),
-		Placement: &placement{s.opts.PD, s.beats, s.log},
-		Observer:  observer,
-		Gate:      s.member.Witness(),
-		Guard:     txn.NewReplicaGuard(s.locks),
-		Writes:    locks,
-		Ingests:   s.isActive(feature.Ingestion), IngestsLocks: s.isActive(feature.IngestedLocks),
-		AtomicWrites: s.isActive(feature.AtomicWrites), Handovers: s.isActive(feature.LockHandovers),
+		Placement:  &placement{s.opts.PD, s.beats, s.log},
+		Observer:   observer,
+		Gate:       s.member.Witness(),
+		Guard:      txn.NewReplicaGuard(s.locks),
+		Writes:     locks,
 		EvictsSlow: s.opts.PD.EvictsSlowStores,
 		Clock:      s.opts.RaftClock,
 		Rand:       rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
@@ -344,8 +342,7 @@ func (s *Store) openRaft(context.Context) error {
 	s.endpoint = coprocessor.NewEndpoint(raft, s.locks, s.coprocessorOptions())
 	s.opened(s.endpoint.Close)
 	s.manager = txn.NewManager(raft, s.locks, txn.ManagerOptions{
-		Detector: s.deadlocks, LongRecords: s.isActive(feature.LongWriteRecords), Deltas: s.isActive(feature.ValueDeltas), Logger: s.log,
-		WritePrepared: s.isActive(feature.WritePrepared), Defer: s.scans.AdmitCommit, AfterLargeWrite: s.endpoint.AfterLargeWrite,
+		Detector: s.deadlocks, Logger: s.log, Defer: s.scans.AdmitCommit, AfterLargeWrite: s.endpoint.AfterLargeWrite,
 	})
 	observer.txn = s.manager
 	if s.guard, err = authz.New(s.opts.Access, s.opts.PD.Keyspace, s.log); err != nil {
@@ -375,11 +372,6 @@ func (s *Store) openRaft(context.Context) error {
 		Collect: s.manager.GC, Data: s.data, Logger: s.log,
 	}, s.opts.GC)
 	return nil
-}
-
-// isActive returns a function that reports whether f is active, for the layers that do not know the placement driver.
-func (s *Store) isActive(f feature.Feature) func() bool {
-	return func() bool { return s.opts.PD.Features().Active(f) }
 }
 
 // resolve finds the address of another store.

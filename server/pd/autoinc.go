@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/storage/autoinc"
@@ -20,10 +19,7 @@ import (
 const autoIncReturnMax = time.Second
 
 func (s *Server) beginAutoIncTerm(lead *leaderTerm) {
-	s.o.AutoIncrement.BeginTerm(autoinc.Term{
-		Valid:     lead.leadership.isValid,
-		Exclusive: func() bool { return lead.Features().Active(feature.AutoIncrementOwner) },
-	})
+	s.o.AutoIncrement.BeginTerm(autoinc.Term{Valid: lead.leadership.isValid})
 }
 
 // endAutoIncTerm returns the spare values. The leader must still issue timestamps.

@@ -3,7 +3,6 @@ package pd
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,13 +18,12 @@ import (
 // This file keeps the cluster version; see package feature. It has one of these origins, and then only increases:
 //
 //	a new cluster                  the version of its first store
-//	a cluster of 0.5.0 or earlier  feature.Implicit, when a later release first leads it
+//	an older cluster               feature.Floor, when this release first leads it; see floor.go
 //	a recreated or older state     the claims of stores, which record the version in their directories
 //	a finalization                 feature.Latest
 //
-// It is stored as the least TiKV version of stores, which placement drivers of 0.5.0 enforce too. Other processes of 0.5.0 and
-// earlier do not read it. From version 0.6 on, they find a record that they cannot parse, and print it in their error: placement
-// drivers the cluster ID with versionNote, and gateways gatewayGuard.
+// It is stored as the least TiKV version of stores. Processes of 0.5.0 and earlier do not read it. They find a record that they cannot
+// parse, and print it in their error: placement drivers the cluster ID with versionNote, and gateways gatewayGuard.
 const (
 	versionNote  = " (this cluster needs Scree %s.0 or later)"
 	gatewayGuard = gatewayRecords + "(this cluster needs Scree 0.6.0 or later)"
@@ -56,7 +54,7 @@ func parseClusterID(text string) (uint64, error) {
 	return id, nil
 }
 
-// loadVersion must follow loadClusterID and loadStores.
+// loadVersion must follow loadClusterID and loadCluster.
 func (c *Core) loadVersion(ctx context.Context) error {
 	pairs, err := c.state.Load(ctx, keyVersion)
 	if err != nil {
@@ -64,15 +62,11 @@ func (c *Core) loadVersion(ctx context.Context) error {
 	}
 	if len(pairs) > 0 {
 		c.features.Advance(feature.OfTiKV(string(pairs[0].Value)))
+	}
+	if c.cluster == nil { // its first store decides
 		return nil
 	}
-	var stores []*metapb.Store
-	for s := range maps.Values(c.stores) {
-		if isRegistered(s) {
-			stores = append(stores, s.Meta)
-		}
-	}
-	return c.raiseVersion(ctx, feature.Implicit(stores))
+	return c.raiseVersion(ctx, feature.Floor)
 }
 
 // raiseVersion makes the cluster version at least v. It saves other pairs atomically with it. The caller holds the lock.
@@ -83,9 +77,7 @@ func (c *Core) raiseVersion(ctx context.Context, v feature.Version, with ...Pair
 	pairs := slices.Clone(with)
 	if v > c.features.Version() {
 		pairs = append(pairs, Pair{keyVersion, []byte(v.TiKV())})
-		if v > feature.LastImplicit {
-			pairs = append(pairs, Pair{keyClusterID, fmt.Appendf(nil, "%d"+versionNote, c.clusterID, v)}, Pair{gatewayGuard, []byte("{}")})
-		}
+		pairs = append(pairs, Pair{keyClusterID, fmt.Appendf(nil, "%d"+versionNote, c.clusterID, v)}, Pair{gatewayGuard, []byte("{}")})
 	}
 	if len(pairs) == 0 {
 		return nil
@@ -97,15 +89,12 @@ func (c *Core) raiseVersion(ctx context.Context, v feature.Version, with ...Pair
 	return nil
 }
 
-// learnVersion raises the cluster version to the one that a store has seen, which a recovered state may lack. cl is nil for a store
-// of an earlier release. The caller holds the lock.
+// learnVersion raises the cluster version to the one that a store has seen, which a recovered state may lack. cl may be nil. The
+// caller holds the lock.
 func (c *Core) learnVersion(ctx context.Context, store *metapb.Store, cl *claim.Claim) error {
-	var v feature.Version
+	v := feature.Floor
 	if cl != nil {
-		v = cl.ClusterVersion
-	}
-	if v == 0 && c.features.Version() == 0 {
-		v = feature.Implicit([]*metapb.Store{store})
+		v = max(v, cl.ClusterVersion)
 	}
 	if err := v.CheckSupported(fmt.Sprint("store ", store.Id)); err != nil {
 		return refuse(pdpb.ErrorType_INCOMPATIBLE_VERSION, "upgrade the placement driver: %v", err)
@@ -115,10 +104,9 @@ func (c *Core) learnVersion(ctx context.Context, store *metapb.Store, cl *claim.
 
 // checkStoreVersion refuses a store that does not support the cluster version.
 func (k *known) checkStoreVersion(store *metapb.Store) error {
-	if v := k.features.Version(); feature.OfTiKV(store.Version) < v {
+	if v := max(k.features.Version(), feature.Floor); feature.OfTiKV(store.Version) < v {
 		return refuse(pdpb.ErrorType_INCOMPATIBLE_VERSION,
-			"this store's release supports only cluster version %s, but the cluster has version %s: use Scree %[2]s.0 or later",
-			feature.OfTiKV(store.Version), v)
+			"this store's release does not support cluster version %s: use Scree %[1]s.0 or later", v)
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package pd_test
 
 import (
-	"strconv"
 	"testing"
 	"time"
 
@@ -30,23 +29,18 @@ func bootstrapVersion(t *testing.T, state pd.State, c *clock, v feature.Version)
 	return core
 }
 
-func coreOfVersion(t *testing.T, c *clock, v feature.Version) *pd.Core {
-	return bootstrapVersion(t, pd.NewMemoryState(), c, v)
-}
-
 // Until the finalization, stores may return to the earlier release, and its placement drivers can read the state. It is refused
 // while any member is older. Afterwards the earlier release is refused, also by a later leader.
 func TestFinalizeUpgrade(t *testing.T) {
 	ctx, state, c := t.Context(), pd.NewMemoryState(), &clock{time.Unix(1_700_000_000, 0)}
-	core := bootstrapVersion(t, state, c, 5)
-	storedID := func() error {
+	core := bootstrapVersion(t, state, c, feature.Floor)
+	storedID := func() string {
 		pairs, err := state.Load(ctx, clusterIDKey)
 		require.NoError(t, err)
-		_, err = strconv.ParseUint(string(pairs[0].Value), 10, 64)
-		return err
+		return string(pairs[0].Value)
 	}
-	require.ErrorContains(t, core.PutStore(ctx, storeOfVersion(2, 4)), "the cluster has version 0.5: use Scree 0.5.0 or later")
-	for _, s := range []*metapb.Store{storeN(1), storeN(2), storeOfVersion(2, 5)} {
+	require.ErrorContains(t, core.PutStore(ctx, storeOfVersion(2, 7)), "use Scree 0.8.0 or later")
+	for _, s := range []*metapb.Store{storeN(1), storeN(2), storeOfVersion(2, feature.Floor)} {
 		require.NoError(t, core.PutStore(ctx, s))
 	}
 	gateway := pd.Pair{Key: "/scree/sql/gateway/1", Value: []byte(`{"addr":"g:4000"}`)}
@@ -60,10 +54,11 @@ func TestFinalizeUpgrade(t *testing.T) {
 	gateway.Value = []byte(`{"addr":"g:4000","supported_version":"` + feature.Latest().String() + `"}`)
 	require.NoError(t, state.Save(ctx, gateway))
 	core = openCore(t, state, c)
+	inactive := feature.Names(feature.Floor, feature.Latest())
 	u, err := core.Upgrade(ctx, nil)
 	require.NoError(t, err)
-	require.Equal(t, pdclient.Upgrade{Version: 5, Latest: feature.Latest(), Inactive: feature.Names(5, feature.Latest())}, u)
-	require.NoError(t, storedID())
+	require.Equal(t, pdclient.Upgrade{Version: feature.Floor, Latest: feature.Latest(), Inactive: inactive}, u)
+	require.Contains(t, storedID(), "this cluster needs Scree 0.8.0")
 
 	id := core.ClusterID()
 	for range 2 {
@@ -73,29 +68,29 @@ func TestFinalizeUpgrade(t *testing.T) {
 		core = openCore(t, state, c)
 	}
 	require.Equal(t, id, core.ClusterID())
-	require.ErrorContains(t, core.PutStore(ctx, storeOfVersion(2, 5)), "supports only cluster version 0.5")
-	require.ErrorContains(t, storedID(), "this cluster needs Scree")
+	require.ErrorContains(t, core.PutStore(ctx, storeOfVersion(2, feature.Floor)), "does not support cluster version 0.9")
+	require.Contains(t, storedID(), "this cluster needs Scree 0.9.0")
 }
 
-// A cluster that has no recorded version gets that of its oldest store, and is never finalized by that.
-func TestImplicitClusterVersion(t *testing.T) {
-	for oldest := feature.Version(1); oldest <= feature.Latest(); oldest++ {
+// A cluster with no recorded version, or an older one, gets the floor, and is not finalized by that.
+func TestVersionRisesToFloor(t *testing.T) {
+	for _, stored := range [][]byte{nil, []byte("8.5.6"), []byte("8.5.8")} {
 		state, c := pd.NewMemoryState(), &clock{time.Unix(1_700_000_000, 0)}
-		core := bootstrapVersion(t, state, c, 1)
-		require.NoError(t, core.PutStore(t.Context(), storeN(1)))
-		require.NoError(t, core.PutStore(t.Context(), storeOfVersion(2, oldest)))
-		require.NoError(t, state.Save(t.Context(), pd.Pair{Key: versionKey}))
-		require.NoError(t, openCore(t, state, c).PutStore(t.Context(), storeN(2)))
-		require.Equal(t, min(oldest, feature.LastImplicit), openCore(t, state, c).Features().Version())
+		bootstrapVersion(t, state, c, feature.Latest())
+		require.NoError(t, state.Save(t.Context(), pd.Pair{Key: versionKey, Value: stored}))
+		require.Equal(t, feature.Floor, openCore(t, state, c).Features().Version())
+		pairs, err := state.Load(t.Context(), versionKey)
+		require.NoError(t, err)
+		require.Equal(t, feature.Floor.TiKV(), string(pairs[0].Value))
 	}
 }
 
 // A state from before the finalization learns of it from a store. A version of a later release is refused.
 func TestClusterVersionSurvivesRecovery(t *testing.T) {
 	ctx, state, c := t.Context(), pd.NewMemoryState(), &clock{time.Unix(1_700_000_000, 0)}
-	core := bootstrapVersion(t, state, c, 5)
+	core := bootstrapVersion(t, state, c, feature.Floor)
 	require.NoError(t, core.Admit(ctx, storeN(1), &claim.Claim{ClusterVersion: 4}))
-	require.Equal(t, feature.Version(5), core.Features().Version())
+	require.Equal(t, feature.Floor, core.Features().Version())
 	require.NoError(t, core.ReportClaim(ctx, 1, claim.Claim{ClusterVersion: feature.Latest()}))
 	require.Equal(t, feature.Latest(), openCore(t, state, c).Features().Version())
 	err := core.Admit(ctx, storeN(2), &claim.Claim{ClusterVersion: feature.Latest() + 1})

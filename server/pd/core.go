@@ -232,6 +232,9 @@ func (c *Core) Bootstrap(ctx context.Context, store *metapb.Store, region *metap
 	if c.cluster != nil {
 		return refuse(pdpb.ErrorType_ALREADY_BOOTSTRAPPED, "cluster is already bootstrapped")
 	}
+	if err := c.checkStoreVersion(store); err != nil {
+		return err
+	}
 	if c.abandoned {
 		return refuse(pdpb.ErrorType_UNKNOWN, "this placement driver has started without its data, and is stopping")
 	}

@@ -33,7 +33,7 @@ func (c EtcdConfig) withDefaults() EtcdConfig {
 }
 
 // etcdTick is the interval of etcd's heartbeats. It does not grow with the election timeout, so that members with a shorter one can
-// be in the same cluster. Earlier releases have a fixed timeout of five ticks.
+// be in the same cluster.
 const etcdTick = 50 * time.Millisecond
 
 // attemptTimeout bounds one attempt to acquire or renew the lease, because a request to an etcd leader that has stopped is lost.

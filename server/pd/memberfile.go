@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/internal/files/durable"
 )
 
-// memberFile is the file MEMBER beside etcd's data. It has what a member must know before etcd starts. Earlier releases ignore it.
+// memberFile is the file MEMBER beside etcd's data. It has what a member must know before etcd starts.
 type memberFile struct {
 	ClusterID uint64 `json:"cluster_id,omitempty"`
 	MemberID  uint64 `json:"member_id,omitempty"`

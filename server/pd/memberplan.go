@@ -22,7 +22,7 @@ import (
 // caught up, and is added only if the majority will not depend on it. Every change is committed by the current majority, so a
 // minority changes nothing.
 //
-// A member that belongs to no known node is a separate process, or a node of release 0.5. It is never removed, and while there is
+// A member that belongs to no known node is a separate process. It is never removed, and while there is
 // one, exactly the nodes that are listed in their own --join become members.
 
 // minMembers is the number of members that a cluster of nodes keeps, unless --join lists five or more addresses.

@@ -123,7 +123,6 @@ func TestRegionsThatDoNotMerge(t *testing.T) {
 			require.NoError(m, m.core.PutStore(context.Background(), storeN(2)))
 			m.regions[2].Leader.StoreId = 2
 		},
-		"in a cluster of version 0.1": func(m *merger) { m.core = coreOfVersion(m.T, m.clock, 1) },
 		"with a peer that is down": func(m *merger) {
 			m.regions[2].DownPeers = []*pdpb.PeerStats{{Peer: m.regions[2].Leader, DownSeconds: 1}}
 		},

@@ -65,7 +65,7 @@ func (c *Core) reportNode(ctx context.Context, report pdclient.NodeReport, self 
 	}
 	defer c.mu.Unlock()
 	if _, err := c.member(report.Store); err != nil {
-		return orders, errors.New(err.Error()) // not errNotFound: a node takes status 404 for a leader of release 0.5
+		return orders, errors.New(err.Error()) // not errNotFound: a node of 0.8.0 takes status 404 for a leader without this route
 	}
 	n, err := c.recordNode(ctx, report)
 	if err != nil {

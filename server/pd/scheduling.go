@@ -36,7 +36,7 @@ func (s scheduling) view() *cluster.View {
 	return &cluster.View{
 		Now: s.now(), Stores: s.stores, Regions: s.regions, MaxStoreDownTime: s.cfg.MaxStoreDownTime,
 		LocationLabels: s.cfg.LocationLabels,
-		Places:         s.placement.places, Loads: s.loads, Affinities: s.affinities, Features: s.features,
+		Places:         s.placement.places, Loads: s.loads, Affinities: s.affinities,
 	}
 }
 

@@ -231,6 +231,9 @@ func (s *Server) enter(ctx context.Context) (*leaderTerm, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := s.checkFloor(ctx); err != nil {
+		return nil, err
+	}
 	s.service = &Service{clusterID: id, addr: s.o.AdvertiseAddr, members: s.announcedMembers, etcd: s.client}
 	s.meta = &metaService{clusterID: id, etcd: s.client}
 	// etcd shows the process's registry at /metrics of the port that it serves. Several clusters may share a process.

@@ -11,7 +11,7 @@ import (
 )
 
 // A slow node may not receive the reports of other stores, for example behind a one-way firewall. But its member can lead only
-// while it reaches etcd. The healthy members therefore write the ID of a slow leader to keySlowLeader. Release 0.6 ignores it.
+// while it reaches etcd. The healthy members therefore write the ID of a slow leader to keySlowLeader.
 const (
 	keySlowLeader = "/scree/slow-leader"
 	slowNoticeTTL = 10 * time.Second

@@ -11,8 +11,6 @@ import (
 // etcd restarts all leases when its own leader changes, which more than doubles the wait if one member has led both. The followers
 // therefore measure the leader's lease too. The leader writes keyRenewal with each renewal, and counts the TTL from before that
 // write. A follower counts it from when it sees the write, and then deletes the leader record unless there has been another.
-//
-// Leaders of release 0.6.0 do not write keyRenewal, so only etcd ends their leases.
 
 // renewal returns the write that announces a grant or renewal of l.
 func (o *leadership) renewal(l lease) clientv3.Op {

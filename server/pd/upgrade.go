@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -42,18 +43,7 @@ func (s *Server) upgradeRoutes() []route {
 			}
 			return u, err
 		}},
-		{"POST config/min-store-version", authz.Member, confirmStoreVersion},
 	}
-}
-
-// confirmStoreVersion answers a store of 0.5.0, which asks whether stores below a TiKV version are refused before it writes
-// storage format 6.
-func confirmStoreVersion(c *Core, r *http.Request) (any, error) {
-	var version string
-	if err := decodeBody(r, &version); err != nil {
-		return nil, err
-	}
-	return version, c.features.RequireVersion(r.Context(), feature.OfTiKV(version), "the formats of store version "+version)
 }
 
 // Upgrade returns the state of the upgrade. drivers are the placement drivers that prevent its finalization.
@@ -87,18 +77,22 @@ func (c *Core) FinalizeUpgrade(ctx context.Context, drivers []pdclient.Blocker) 
 		return u, err
 	}
 	if len(u.Blockers) > 0 {
-		reasons := make([]string, len(u.Blockers))
-		for i, b := range u.Blockers {
-			reasons[i] = b.String()
-		}
 		return u, fmt.Errorf("cannot finalize the upgrade to %s: %s. Upgrade or remove these processes first",
-			u.Latest, strings.Join(reasons, "; "))
+			u.Latest, joinBlockers(u.Blockers))
 	}
 	if err := c.raiseVersion(ctx, u.Latest); err != nil {
 		return u, err
 	}
 	c.log.Info("the upgrade is finalized; earlier releases are refused from now on", "from", u.Version, "to", u.Latest)
 	return c.upgrade(ctx, nil)
+}
+
+func joinBlockers(list []pdclient.Blocker) string {
+	reasons := make([]string, len(list))
+	for i, b := range list {
+		reasons[i] = b.String()
+	}
+	return strings.Join(reasons, "; ")
 }
 
 const (
@@ -110,7 +104,7 @@ const (
 func (c *Core) olderStores() (older []pdclient.Blocker) {
 	for _, id := range slices.Sorted(maps.Keys(c.stores)) {
 		s := c.stores[id]
-		b := pdclient.Blocker{Process: fmt.Sprint("store ", id), Address: s.Meta.Address, Reason: runsOlderRelease}
+		b := olderStore(s.Meta)
 		if !isRegistered(s) {
 			b.Reason = releaseUnknown
 		}
@@ -121,22 +115,40 @@ func (c *Core) olderStores() (older []pdclient.Blocker) {
 	return older
 }
 
-// olderGateways reads the records that gateways keep under their leases.
+func olderStore(s *metapb.Store) pdclient.Blocker {
+	return pdclient.Blocker{Process: fmt.Sprint("store ", s.Id), Address: s.Address, Reason: runsOlderRelease}
+}
+
+// gatewayRecord is part of what a gateway keeps under its lease.
+type gatewayRecord struct {
+	Addr       string          `json:"addr"`
+	StatusAddr string          `json:"status_addr"`
+	Supports   feature.Version `json:"supported_version"`
+}
+
+func parseGateway(key string, value []byte) (g gatewayRecord, err error) {
+	if err := json.Unmarshal(value, &g); err != nil {
+		return g, fmt.Errorf("stored %s: %w", key, err)
+	}
+	return g, nil
+}
+
+func (g gatewayRecord) older() pdclient.Blocker {
+	return pdclient.Blocker{Process: "gateway", Address: g.Addr, Reason: runsOlderRelease}
+}
+
 func (c *Core) olderGateways(ctx context.Context) (older []pdclient.Blocker, err error) {
 	pairs, err := c.state.Load(ctx, gatewayRecords)
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range pairs {
-		var g struct {
-			Addr     string          `json:"addr"`
-			Supports feature.Version `json:"supported_version"`
-		}
-		if err := json.Unmarshal(p.Value, &g); err != nil {
-			return nil, fmt.Errorf("stored %s: %w", p.Key, err)
+		g, err := parseGateway(p.Key, p.Value)
+		if err != nil {
+			return nil, err
 		}
 		if p.Key != gatewayGuard && g.Supports < feature.Latest() {
-			older = append(older, pdclient.Blocker{Process: "gateway", Address: g.Addr, Reason: runsOlderRelease})
+			older = append(older, g.older())
 		}
 	}
 	return older, nil

@@ -2,7 +2,6 @@ package pd
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -54,12 +53,10 @@ func (s *Server) laggingGateways(ctx context.Context, v feature.Version) (laggin
 		if slices.ContainsFunc(announcements, ofEpoch) {
 			continue
 		}
-		var g struct {
-			Addr string `json:"addr"`
-		}
+		var g gatewayRecord
 		if i := slices.IndexFunc(records, ofEpoch); i >= 0 { // a gateway that is starting has none
-			if err := json.Unmarshal(records[i].Value, &g); err != nil {
-				return nil, fmt.Errorf("stored %s: %w", records[i].Key, err)
+			if g, err = parseGateway(string(records[i].Key), records[i].Value); err != nil {
+				return nil, err
 			}
 		}
 		lagging = append(lagging, pdclient.Blocker{Process: "gateway", Address: g.Addr, Reason: "has not confirmed the new version"})

@@ -20,7 +20,7 @@ import (
 // Two clocks that differ widely after a downtime leave the time open. Timestamps from the earlier one would jump once a majority
 // agrees, and everything that has been written meanwhile would age at once. The first timestamp therefore waits for a decision.
 const (
-	// clocksWait bounds that wait. Processes send their clocks every second, except those of release 0.7.
+	// clocksWait bounds that wait. Processes send their clocks every second.
 	clocksWait = 2 * time.Second
 	// soleJumpMax is how far timestamps may jump by this machine's clock alone, if the cluster has others.
 	soleJumpMax = time.Minute

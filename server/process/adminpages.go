@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
-	"github.com/scree-db/scree/sql-gateway/session"
 )
 
 // adminPages serves the configuration and the log of a process on the HTTP port of one of its instances:
@@ -46,18 +45,6 @@ func (o *online) pages(instanceType string) adminPages {
 	p.Handle("GET /debug/log", newLogPage(&o.file, o.log))
 	p.Handle("GET "+diagnosis.Route, &o.activity)
 	return p
-}
-
-// addTriggers adds GET /debug/triggers, at which a gateway lists the triggers that can fail.
-func (p adminPages) addTriggers(g *session.Gateway) {
-	p.HandleFunc("GET /debug/triggers", func(w http.ResponseWriter, r *http.Request) {
-		failures, err := g.CheckTriggers(r.Context())
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		reply(w, failures, p.online.log)
-	})
 }
 
 // CheckOverride implements pd.Process.

@@ -91,7 +91,6 @@ func startGateway(
 		return nil, errors.Join(err, audited.Close())
 	}
 	admin.online.activity.peers.Store(served.SQL.Gateway().Peers)
-	admin.addTriggers(served.SQL.Gateway())
 	g := &gateway{Gateway: served, build: build, admin: admin, cluster: cluster}
 	if err := g.startDoors(c, cluster.Spill(), secure, log); err != nil {
 		return nil, errors.Join(err, g.Close())

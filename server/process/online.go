@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/pd"
@@ -81,7 +80,7 @@ func (o *online) follow(cluster *node.Cluster, roles Roles) (stop func()) {
 	failing := false
 	poll := func() {
 		err := o.reload(ctx)
-		if err != nil && !failing && ctx.Err() == nil && !errors.Is(err, pdclient.ErrOldRelease) {
+		if err != nil && !failing && ctx.Err() == nil {
 			o.log.Warn("cannot read the configuration overrides; keeping the current values", "err", err)
 		}
 		failing = err != nil

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -37,9 +36,6 @@ func openBinaryLog(id string, cluster *node.Cluster, client *kvclient.Client, lo
 	ctx, cancel := context.WithTimeout(context.Background(), openTimeout)
 	defer cancel()
 	meta := catalog.FromClient(client)
-	if err := client.Features().Require(ctx, feature.BinaryLog); err != nil {
-		return nil, err
-	}
 	b := new(binaryLog)
 	b.store = changes.Open(changes.Options{
 		ID: id, Client: client, Sizer: new(binlog.Writer), Logger: log, Memory: cluster.Memory(), Spill: cluster.Spill(),

@@ -1,5 +1,5 @@
 // Package status serves what people and monitoring ask a process over HTTP: /status (JSON), /metrics (Prometheus),
-// /ready, /can-stop, /config, /debug/log, /debug/history, /debug/triggers and /debug/pprof.
+// /ready, /can-stop, /config, /debug/log, /debug/history and /debug/pprof.
 package status
 
 import (
@@ -38,7 +38,7 @@ type Options struct {
 	Ready func(context.Context) error
 	// StopCheck serves /can-stop. It may be nil.
 	StopCheck *stopcheck.Process
-	// Admin serves /config, the paths below it, /debug/log, /debug/history and /debug/triggers to administrators. It may be nil.
+	// Admin serves /config, the paths below it, /debug/log and /debug/history to administrators. It may be nil.
 	Admin http.Handler
 	// Metrics are gathered for /metrics beside those of the Go runtime and the process.
 	Metrics []prometheus.Collector
@@ -136,7 +136,7 @@ func newMux(o Options) (*http.ServeMux, error) {
 	o.StopCheck.Register(mux, o.Guard)
 	if o.Admin != nil {
 		for _, pattern := range []string{
-			"GET /config", "GET /config/items", "POST /config/reload", "GET /debug/log", "GET /debug/history", "GET /debug/triggers",
+			"GET /config", "GET /config/items", "POST /config/reload", "GET /debug/log", "GET /debug/history",
 		} {
 			handle(authz.Admin, pattern, o.Admin)
 		}

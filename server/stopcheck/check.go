@@ -6,8 +6,6 @@
 //
 // Some groups have no voter to spare even when all is well: a region with one replica, or a cluster of one node. Waiting cannot
 // help them, so the answer is yes, with a warning, once all their other voters count and the cluster is not about to add one.
-//
-// The survey reads routes that every release has, so it also works during an upgrade. The exception needs release 0.6.0.
 package stopcheck
 
 import (

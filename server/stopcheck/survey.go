@@ -29,7 +29,7 @@ type Cluster interface {
 	MissingReplicas(ctx context.Context, store uint64) (int, error)
 }
 
-// StoreReport is the part of a store's /status that a survey reads. Release 0.5 reports only StoreID and Regions.
+// StoreReport is the part of a store's /status that a survey reads.
 type StoreReport struct {
 	StoreID uint64                   `json:"store_id"`
 	Regions []raftstore.RegionStatus `json:"regions"`

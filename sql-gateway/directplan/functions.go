@@ -9,14 +9,12 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
-	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -26,25 +24,15 @@ type functions struct {
 	defaults
 	db         string // of unqualified names; "" in a plan over keys
 	readSchema func() (*schema.Snapshot, error)
-	supported  func() bool
 	entered    []*schema.Routine // whose bodies are being bound, outermost first
 }
 
-var (
-	_ bind.StoredFuncs = (*functions)(nil)
-	_ physical.Stores  = (*functions)(nil)
-)
-
-// StoresSupport implements physical.Stores.
-func (f *functions) StoresSupport(needed feature.Feature) bool {
-	return needed == feature.StoreFunctions && f.supported() // a plan has no exchanges
-}
+var _ bind.StoredFuncs = (*functions)(nil)
 
 func (q *Query) newFunctions(ctx context.Context, vars defaults) *functions {
 	f := &functions{
 		defaults:   vars,
 		readSchema: func() (*schema.Snapshot, error) { return q.readSchema(ctx) },
-		supported:  func() bool { return q.client.Features().Active(feature.StoreFunctions) },
 	}
 	if q.keys == nil {
 		f.db = q.table.DB
@@ -93,8 +81,6 @@ func (f *functions) EnterFunction(full string, enter func(*program.Program, uint
 		return err
 	case slices.Contains(f.entered, r):
 		return sqlerr.New(mysql.ErrSpNoRecursion)
-	case !f.supported():
-		return sqlerr.NotSupported("function %s in a plan before the upgrade is finalized", full)
 	}
 	_, mode, err := sysvar.ParseSQLMode(r.SQLMode)
 	if err != nil {

@@ -6,27 +6,12 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
-	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
-
-// StoresSupport implements physical.Stores. A plan that was made during an upgrade is not cached.
-func (v recordingVars) StoresSupport(needed feature.Feature) bool {
-	stores, ok := v.Vars.(physical.Stores)
-	supported := ok && stores.StoresSupport(needed)
-	v.deps.singleUse = v.deps.singleUse || !supported
-	return supported
-}
-
-// RequireSpatial implements scalar.SpatialGate.
-func (v recordingVars) RequireSpatial(f feature.Feature) error {
-	return scalar.RequireSpatial(v.Vars, f)
-}
 
 // StoredFunc implements bind.StoredFuncs. A plan that calls a stored function is not cached. One that calls a built-in function
 // because no stored function has the name is valid while that remains so.

@@ -13,10 +13,7 @@ import (
 
 	"github.com/scree-db/scree/codec/kvbatch"
 	"github.com/scree-db/scree/codec/tablekey"
-	"github.com/scree-db/scree/internal/feature"
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // ingestedRows exceeds the first backfill batch, so that the remaining rows are ingested.
@@ -145,34 +142,4 @@ func TestIngestionSurvivesGatewayShutdown(t *testing.T) {
 	requireTableConsistent(t, c)
 	require.Equal(t, int64(2),
 		c.ask(t, "select count(*) from information_schema.statistics where table_schema = database() and index_name <> 'PRIMARY'"))
-}
-
-// olderPlacement is the placement driver of a cluster of version 0.1.
-type olderPlacement struct{ *pdclient.Client }
-
-func (olderPlacement) Features() *feature.Gate { return feature.NewGate(1, nil) }
-
-// If the cluster version does not allow ingestion, the backfill uses transactions.
-func TestAlterWithoutIngestion(t *testing.T) {
-	if testing.Short() {
-		t.Skip("fills large tables")
-	}
-	parallel(t)
-	cfg := serverOf(t).cfg
-	cfg.GatewayID, cfg.SlowLog.Path = t.Name(), ""
-	cfg.Client = kvclient.New(olderPlacement{placementOf(t).(*pdclient.Client)}, flushesOf(t), kvclient.Options{})
-	other := newServer(t, cfg)
-	served := make(chan error, 1)
-	go func() { served <- other.Serve(t.Context()) }()
-	c := inDatabase(t)
-	fillIngested(t, c)
-	d := connect(t, other)
-	d.exec(t, "use "+databaseOf(t))
-	before := flushesOf(t).ingested.Load()
-	d.exec(t, "alter table t add index (a), add index (b(30))")
-	require.Equal(t, before, flushesOf(t).ingested.Load())
-	requireTableConsistent(t, c)
-	require.NoError(t, other.Close())
-	require.NoError(t, <-served)
-	require.NoError(t, cfg.Client.Close())
 }

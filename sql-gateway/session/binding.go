@@ -39,7 +39,7 @@ func (e *execution) pinnedContext() *bind.Context {
 func (e *execution) bindings() *binding.Runner {
 	gw := e.s.gw
 	return &binding.Runner{
-		Catalog: gw.Catalog, Features: gw.Client.Features(), History: gw.History, Digests: gw.Insight,
+		Catalog: gw.Catalog, History: gw.History, Digests: gw.Insight,
 		Text: e.text, DB: e.s.db, Mode: e.s.parser.mode, Now: e.s.gw.Clock.Now(), Plan: e.planHinted, Eval: evaluator{e}.valueText,
 	}
 }

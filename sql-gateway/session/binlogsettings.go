@@ -8,7 +8,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
@@ -19,8 +18,7 @@ import (
 
 // This file implements the variables and statements that manage the binary log.
 
-// checkLogBin checks an assignment to sql_log_bin. A transaction is logged whole or not at all, and a gateway of an older release
-// would log it regardless.
+// checkLogBin checks an assignment to sql_log_bin. A transaction is logged whole or not at all.
 func (s *Session) checkLogBin(ctx context.Context, val string) error {
 	if val == s.vars.At(sysvar.SQLLogBin).Text {
 		return nil
@@ -33,8 +31,6 @@ func (s *Session) checkLogBin(ctx context.Context, val string) error {
 		return mysql.NewErr(mysql.ErrStoredFunctionPreventsSwitchSQLLogBin)
 	case s.txn.Underway():
 		return mysql.NewErr(mysql.ErrInsideTransactionPreventsSwitchSQLLogBin)
-	case val == "OFF":
-		return s.gw.Client.Features().Require(ctx, feature.UnloggedChanges)
 	}
 	return nil
 }

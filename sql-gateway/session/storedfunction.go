@@ -12,7 +12,6 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
@@ -21,7 +20,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
-	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 var (
@@ -110,9 +108,6 @@ func (f functions) EnterFunction(full string, enter func(*program.Program, uint6
 	if err != nil {
 		return err
 	}
-	if p.Formula != nil && !s.gw.Client.Features().Active(feature.StoreFunctions) {
-		return sqlerr.NotSupported("inlining %s before the upgrade is finalized", full)
-	}
 	if err := s.enterRoutine(r); err != nil {
 		return err
 	}
@@ -120,9 +115,6 @@ func (f functions) EnterFunction(full string, enter func(*program.Program, uint6
 	return s.runAs(&r.Origin, r.DB, r.Security == "DEFINER", func() error {
 		mode := planner.ExprMode(s.parser.mode)
 		if p.Formula != nil && s.assignsStrictly() {
-			if !s.gw.Client.Features().Active(feature.StrictFunctions) {
-				return sqlerr.NotSupported("inlining %s before the upgrade is finalized", full)
-			}
 			mode |= expr.ModeStrictResult
 		}
 		return enter(p, mode)

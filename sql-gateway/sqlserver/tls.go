@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -40,11 +39,7 @@ func (s *Server) describeTLS(vars map[string]string) {
 
 // checkTLSSetting is checkGlobal for the variables about TLS.
 func (s *Server) checkTLSSetting(ctx context.Context, name, val string) error {
-	switch {
-	case val != "ON":
-	case name == autoTLS:
-		return s.gw.Client.Features().Require(ctx, feature.AutoTLS)
-	case name == requireTLS && s.TLS() == nil:
+	if val == "ON" && name == requireTLS && s.TLS() == nil {
 		return sqlerr.Errorf(codeNoSecureTransport,
 			"No secure transports (SSL or Shared Memory) are configured, unable to set --require_secure_transport=ON.")
 	}

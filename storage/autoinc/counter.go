@@ -25,11 +25,8 @@ type counter struct {
 	next, end uint64 // the spare values
 	// stored is the value of the Owner's last write. It is 0 before the first one, and once another writer has been noticed.
 	stored uint64
-	// checkedTS is the start timestamp of the last transaction that has written stored, or found it unchanged.
-	checkedTS uint64
-	// exclusive is set if the Owner was exclusive before that transaction. Requests with the version schema then need no other.
-	exclusive bool
-	schema    int64
+	// schema is the version of the last request that a transaction has served. Requests with that version need no other.
+	schema int64
 
 	calls   []*call // in the order of their arrival, until they are answered
 	working bool    // Owner.work is running
@@ -53,7 +50,7 @@ type call struct {
 // covers reports whether r can be served from memory.
 func (c *counter) covers(r Request) bool {
 	_, after, _ := r.apply(c.next)
-	return c.exclusive && c.schema == r.Schema && after <= c.end
+	return c.stored != 0 && c.schema == r.Schema && after <= c.end
 }
 
 // serve applies a request that the spare values suffice for.

@@ -19,10 +19,5 @@
 // ALTER TABLE, restores and repairs write counters too, and then change the schema version. A request with another version than
 // the previous one makes the Owner read the counter. If that has changed, the Owner drops its spare values.
 //
-// Until the cluster version is 0.8, gateways of 0.7.0 may reserve values themselves, at any time. The Owner is then not exclusive:
-// it reads the counter for every batch of requests. Such a gateway uses its own spare values for as long as the counter stays the
-// same, so the Owner never leaves a counter at the value that it has found. While a placement driver of 0.7.0 leads, each gateway
-// has an Owner of its own, without spare values.
-//
 // The model is TiDB's auto ID service (AUTO_ID_CACHE=1).
 package autoinc

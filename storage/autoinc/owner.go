@@ -12,15 +12,13 @@ import (
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
-// attemptsMax bounds successive transactions that lose a race. Those are frequent beside gateways of 0.7.0, but one always wins.
+// attemptsMax bounds successive transactions that lose a race.
 const attemptsMax = 1000
 
 // Term is a period in which a placement driver leads.
 type Term struct {
 	// Valid reports whether no later term can have begun.
 	Valid func() bool
-	// Exclusive reports whether all gateways get their values from the owner. Once true, it stays so.
-	Exclusive func() bool
 }
 
 // Options are the surroundings of an Owner.
@@ -168,7 +166,6 @@ func (o *Owner) work(c *counter) {
 // transact reads the stored counter, moves it if need be, and answers the first batch calls, which arrived before it began. After
 // an error it has answered none. Only the worker writes the fields of c that transact reads without mu.
 func (o *Owner) transact(c *counter, batch int) error {
-	exclusive := o.term.Exclusive()
 	txn, err := begin(o.ctx, o.Client)
 	if err != nil {
 		return err
@@ -182,11 +179,7 @@ func (o *Owner) transact(c *counter, batch int) error {
 	if err != nil {
 		return err
 	}
-	least := found // of the next value after this batch
-	if !own && !exclusive && found > 0 {
-		least = min(found+1, Limit) // a gateway of 0.7.0 may hold values below found, and has to see a change
-	}
-	end, writes := o.plan(c, batch, found, least, own)
+	end, writes := o.plan(c, batch, found, own)
 	if writes {
 		if err := txn.Set(key, EncodeCounter(end)); err != nil {
 			return err
@@ -198,14 +191,12 @@ func (o *Owner) transact(c *counter, batch int) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if own || writes {
-		c.stored, c.end, c.checkedTS, c.exclusive = end, end, txn.StartTS(), exclusive
+		c.stored, c.end = end, end
 	}
 	if batch > 0 {
 		c.schema = c.calls[batch-1].Schema
 	}
-	if c.answer(batch, nil); writes && !own {
-		c.next = max(c.next, least)
-	}
+	c.answer(batch, nil)
 	return nil
 }
 
@@ -217,31 +208,24 @@ func (o *Owner) read(txn *kvclient.Txn, key []byte, c *counter) (found uint64, o
 	}
 	found, err = DecodeCounter(key, val)
 	found = min(found, Limit)
-	if own = found != 0 && found == c.stored; own && !c.exclusive {
-		var rewritten bool
-		rewritten, err = mayBeRewritten(o.ctx, o.Client, key, c.checkedTS, txn.StartTS())
-		own = !rewritten
-	}
-	return found, own, err
+	return found, found != 0 && found == c.stored, err
 }
 
 // plan returns the value that the stored counter needs for a batch, and whether to write it. It gives up the spare values that
 // another writer has voided, and those that the write will return.
-func (o *Owner) plan(c *counter, batch int, found, least uint64, own bool) (end uint64, writes bool) {
+func (o *Owner) plan(c *counter, batch int, found uint64, own bool) (end uint64, writes bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !own {
-		c.next, c.end, c.stored, c.exclusive = found, found, 0, false
+		c.next, c.end, c.stored = found, found, 0
 	}
 	next, onlyReads := c.next, true
 	for _, call := range c.calls[:batch] {
 		_, next, _ = call.apply(next)
 		onlyReads = onlyReads && call.onlyReads()
 	}
-	if !own {
-		if next = max(next, least); onlyReads || next == 0 { // the table may have been dropped
-			return found, false
-		}
+	if !own && (onlyReads || next == 0) { // the table may have been dropped
+		return found, false
 	}
 	end = c.endAfter(next, o.spareLimit(c))
 	writes = !own || end != c.end || end != found

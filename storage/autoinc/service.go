@@ -17,9 +17,6 @@ import (
 // requestsMax bounds the requests in one message.
 const requestsMax = 4096
 
-// ErrNoOwner is the error of a Remote whose leader is of release 0.7.0 or earlier.
-var ErrNoOwner = errors.New("the leading placement driver does not serve AUTO_INCREMENT values")
-
 // Remote sends a message to Service.Serve in the process of the leading placement driver, and waits for one to be elected.
 type Remote func(ctx context.Context, message []byte) ([]byte, error)
 
@@ -31,7 +28,7 @@ type Service struct {
 	remote   Remote
 	term     *Term  // nil unless the process leads
 	owner    *Owner // nil unless the process leads, and the service is running
-	fallback *Owner // serves this process while the leader has no owner; nil unless the service is running
+	running  bool   // from Start to Close
 	draining bool
 }
 
@@ -39,9 +36,7 @@ type Service struct {
 func (s *Service) Start(o Options, remote Remote) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.options, s.remote = o, remote
-	s.fallback = NewOwner(o, Term{Valid: func() bool { return true }, Exclusive: func() bool { return false }})
-	s.fallback.holdNoSpares()
+	s.options, s.remote, s.running = o, remote, true
 	s.startOwner()
 }
 
@@ -55,7 +50,7 @@ func (s *Service) BeginTerm(term Term) {
 
 // startOwner requires mu.
 func (s *Service) startOwner() {
-	if s.term == nil || s.fallback == nil {
+	if s.term == nil || !s.running {
 		return
 	}
 	if s.owner = NewOwner(s.options, *s.term); s.draining {
@@ -88,23 +83,21 @@ func (s *Service) Drain(ctx context.Context) error {
 }
 
 // Close ends the use of Options.Client. The process is never the owner again.
-func (s *Service) Close(ctx context.Context) (err error) {
+func (s *Service) Close(ctx context.Context) error {
 	s.mu.Lock()
-	owners := []*Owner{s.owner, s.fallback}
-	s.fallback = nil
+	owner := s.owner
+	s.running = false
 	s.mu.Unlock()
-	for _, owner := range owners {
-		if owner != nil {
-			err = errors.Join(err, owner.Close(ctx))
-		}
+	if owner == nil {
+		return nil
 	}
-	return err
+	return owner.Close(ctx)
 }
 
-func (s *Service) current() (owner, fallback *Owner, remote Remote) {
+func (s *Service) current() (*Owner, Remote) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.owner, s.fallback, s.remote
+	return s.owner, s.remote
 }
 
 // Do has the owner serve a request, wherever that runs. It requires Start. See Failure for its errors.
@@ -132,7 +125,7 @@ func (s *Service) Peek(ctx context.Context, schema int64, tables []int64) ([]uin
 
 func (s *Service) route(ctx context.Context, requests []Request, results []uint64) error {
 	defer waits.Enter(ctx, waits.Timestamp).Leave()
-	owner, fallback, remote := s.current()
+	owner, remote := s.current()
 	if err := owner.doAll(ctx, requests, results); !errors.Is(err, ErrNotOwner) {
 		return err
 	}
@@ -140,8 +133,6 @@ func (s *Service) route(ctx context.Context, requests []Request, results []uint6
 	switch {
 	case err == nil:
 		return decodeResults(response, results)
-	case errors.Is(err, ErrNoOwner):
-		return fallback.doAll(ctx, requests, results)
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	}
@@ -165,7 +156,7 @@ func (s *Service) Serve(ctx context.Context, message []byte) ([]byte, error) {
 	if err != nil {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
-	owner, _, _ := s.current()
+	owner, _ := s.current()
 	results := make([]uint64, len(requests))
 	switch err := owner.doAll(ctx, requests, results); {
 	case errors.Is(err, ErrNotOwner):

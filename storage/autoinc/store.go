@@ -5,9 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
 
-	"github.com/pingcap/kvproto/pkg/cdcpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/codec/memcmp"
@@ -42,20 +40,6 @@ func begin(ctx context.Context, client *kvclient.Client) (*kvclient.Txn, error) 
 		txn.SetPriority(kvrpcpb.CommandPri_High)
 	}
 	return txn, err
-}
-
-// mayBeRewritten reports whether a transaction may have written key between two timestamps, other than the one that began at the
-// first. The value does not show that: a gateway of 0.7.0 that stops restores the one that it has found.
-func mayBeRewritten(ctx context.Context, client *kvclient.Client, key []byte, from, to uint64) (found bool, err error) {
-	only := []kvclient.KeyRange{{Start: key, End: append(slices.Clone(key), 0)}}
-	err = client.Changes(ctx, only, from, to, func(rows []*cdcpb.Event_Row) error {
-		found = found || slices.ContainsFunc(rows, func(r *cdcpb.Event_Row) bool { return r.StartTs != from })
-		return nil
-	})
-	if errors.As(err, new(*kvclient.GCTooEarlyError)) {
-		return true, nil
-	}
-	return found, err
 }
 
 // isRace reports whether a transaction on a counter has failed in a way that the next one repairs.

@@ -3,7 +3,7 @@ package backuptask
 import "google.golang.org/grpc"
 
 // The service has one method, a stream in both directions. TiKV's protocols have no messages for it, so each is a
-// channel.Frame. Stores of earlier releases answer Unimplemented.
+// channel.Frame.
 //
 // The coordinator sends an order. The store then sends requests, and waits for the reply to each, until it sends opDone. A store
 // therefore stops within one chunk when its coordinator does, and the coordinator's limits hold for all stores together. To cancel

@@ -2,8 +2,6 @@ package columnar
 
 import (
 	"bytes"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -106,44 +104,6 @@ func FuzzExpand(f *testing.F) {
 		require.Equal(t, h.rows, a.Len())
 		require.NotEmpty(t, a.String(), "reads all values")
 	})
-}
-
-// openStored replaces the files of a table by those in testdata. These are testColumns of newTable(t, 600, Options{BlockRows:
-// 300}), as the writer of that format stored them.
-func openStored(t *testing.T, dir string) *fixture {
-	f := newTable(t, 600, Options{BlockRows: 300})
-	f.close()
-	for _, name := range []string{listName, "1" + fileSuffix} {
-		raw, err := os.ReadFile(filepath.Join("testdata", dir, name))
-		require.NoError(t, err)
-		writeFile(t, f.opts.FS, testDir+"/"+name, raw)
-	}
-	f.open()
-	require.Zero(t, f.attachAll())
-	for range 3 { // from the file, into the cache, and from the cache
-		require.Equal(t, "BB", f.shape(testColumns...))
-	}
-	return f
-}
-
-func TestFilesOfFormat5AreRead(t *testing.T) {
-	require.False(t, openStored(t, "format5").s.Segments(nil, nil)[0].OldFormat)
-}
-
-func TestFilesOfFormat4AreReadAndCompressed(t *testing.T) {
-	f := openStored(t, "format4")
-	f.restart() // with a list of the new format
-	f.put(1, 2, "second")
-	f.attachAll()
-	before := f.s.Segments(nil, nil)[0]
-	require.True(t, before.OldFormat)
-	require.Equal(t, "PB", f.shape(testColumns...))
-
-	require.NoError(t, f.merge(tableStart, tableEnd, f.clock))
-	after := f.s.Segments(nil, nil)[0]
-	require.False(t, after.OldFormat)
-	require.Less(t, after.Bytes, before.Bytes/2)
-	require.Equal(t, "BB", f.shape(testColumns...))
 }
 
 // readCountingFS counts the reads of the files that it opens.

@@ -153,22 +153,6 @@ func TestCollectionWithFullDisk(t *testing.T) {
 	require.Empty(t, f.s.Segments(nil, nil))
 }
 
-// Release 0.4.0 does not save its list before it collects garbage, and marks it as final only when it is closed.
-func TestListThatIsNotFinalIsNotTrusted(t *testing.T) {
-	f, _, crash := newSavedTable(t)
-	list := f.s.captureList()
-	list.Final = false
-	require.NoError(t, f.s.writeList(list))
-	f.writeRows(f.deleteForCollection(1, f.clock))
-	crash()
-	crash()
-	require.Equal(t, 4, f.attachAll())
-	require.Equal(t, "PBBB", f.shape("value"))
-	f.s.Save()
-	crash()
-	require.Equal(t, 1, f.attachAll())
-}
-
 // Raft would apply the ingestion again after a crash, which drops a base that has its rows.
 func TestMergeFlushesIngestedRows(t *testing.T) {
 	flushes := 0

@@ -27,7 +27,6 @@ type segmentFile struct {
 	footer  int64 // offset
 	bytes   int64
 	columns []*storedColumn
-	format  uint32
 	whole   []extent // of the file of a vector index, which has no columns and is cached as one extent
 
 	// Guarded by Store.mu.
@@ -129,7 +128,6 @@ func (f *segmentFile) unmarshalFooter(raw []byte) (*blockIndex, error) {
 	if err := unmarshal(raw, &footer); err != nil {
 		return nil, err
 	}
-	f.format = formatOf(raw)
 	index := new(footer.Index) // a copy, so that the rest of the footer can be freed
 	if !index.validate() {
 		return nil, fmt.Errorf("%w: block index", ErrDamaged)
@@ -186,11 +184,8 @@ func (b *zoneBound) decode(encoded []byte) bool {
 
 const (
 	// fileFormat changes with the format of the segment list, of footers or of blocks, and whenever equal column keys no longer
-	// imply equal values. Files of a later format, or of one below oldestFormat, are deleted and built again.
-	// Format 5, that of releases 0.5.0 and 0.6.0, is format 6 without Zstandard.
+	// imply equal values. Files of another format are deleted and built again.
 	fileFormat = 6
-	// oldestFormat is that of release 0.4.0. It lacks compressed blocks.
-	oldestFormat = 4
 	// expandedBytesMax bounds the memory for a block of a damaged file. Padding and lengths add little to blockBytesMax.
 	expandedBytesMax = 2 * blockBytesMax
 	metaHeaderSize   = 8
@@ -214,8 +209,8 @@ func unmarshal(raw []byte, v any) error {
 	switch {
 	case len(raw) < metaHeaderSize || crc32.Checksum(raw[4:], castagnoli) != binary.LittleEndian.Uint32(raw):
 		return fmt.Errorf("%w: checksum does not match", ErrDamaged)
-	case formatOf(raw) < oldestFormat || formatOf(raw) > fileFormat:
-		return fmt.Errorf("segments have format %d, not %d to %d", formatOf(raw), oldestFormat, fileFormat)
+	case formatOf(raw) != fileFormat:
+		return fmt.Errorf("segments have format %d, not %d", formatOf(raw), fileFormat)
 	}
 	return gob.NewDecoder(bytes.NewReader(raw[metaHeaderSize:])).Decode(v)
 }

@@ -168,7 +168,7 @@ func (s *Store) readIndex(x *storedIndex, reserve func(bytes int64) bool) ([]byt
 	return data, nil
 }
 
-// listedIndex is a vector index in the segment list. Earlier releases ignore it, and delete its file.
+// listedIndex is a vector index in the segment list.
 type listedIndex struct {
 	Index VectorIndex
 	File  listedFile

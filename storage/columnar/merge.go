@@ -203,9 +203,6 @@ func (m *merger) copyBlock(b *Block) error {
 	out := encodedBlock{rows: b.Rows(), prefix: int(g.blocks.Blocks[n].Prefix), marks: g.blocks.marks(n)}
 	for i, c := range b.v.allColumns() {
 		raw, err := c.readStored(n, &m.copied[i])
-		if err == nil && c.file.format == oldestFormat {
-			raw, err = m.compressCopy(c, raw, i, out.rows)
-		}
 		if err != nil {
 			m.s.fail(g, err)
 			return err
@@ -215,14 +212,6 @@ func (m *merger) copyBlock(b *Block) error {
 		out.columns, out.places = append(out.columns, raw), append(out.places, place)
 	}
 	return m.add(&out)
-}
-
-// compressCopy compresses a block of an earlier format in place. col is its index in allColumns.
-func (m *merger) compressCopy(c *storedColumn, raw []byte, col, rows int) ([]byte, error) {
-	if _, err := c.decode(raw, blockKind(raw), int32(rows), &m.keyBuffer); err != nil {
-		return nil, err
-	}
-	return raw[:copy(raw, m.block.compressor.compress(raw, &m.block.models[col], false))], nil
 }
 
 func (m *merger) rewrite(blocks []*Block, blockRows int) error {

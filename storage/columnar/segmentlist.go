@@ -11,8 +11,6 @@ import (
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
-
-	"github.com/scree-db/scree/storage/mvcc"
 )
 
 // Bases survive restarts and crashes through the segment list, a manifest that Open reads. Deltas are not stored, because the row
@@ -68,9 +66,7 @@ func (r intactRanges) covers(key []byte, ts uint64) bool {
 
 // segmentList is the content of the list. It is stored with marshal, which writes the names of its types and fields.
 type segmentList struct {
-	Files uint64 // number of file names allocated
-	// Final means that a segment has lost no records unless its CollectedTS says so. Release 0.4.0 sets it only when it is closed.
-	Final    bool
+	Files    uint64 // number of file names allocated
 	Segments []listedSegment
 }
 
@@ -158,7 +154,7 @@ func (s *Store) saveFinal() {
 }
 
 func (s *Store) captureList() segmentList {
-	list := segmentList{Files: s.files, Final: true}
+	list := segmentList{Files: s.files}
 	for _, g := range s.segments {
 		entry := listedSegment{
 			Start: g.start, End: g.end, TS: g.ts, CollectedTS: g.collectedTS, Clipped: g.clipped, SmallRows: g.smallRows,
@@ -238,9 +234,6 @@ func (s *Store) restore() error {
 		if err != nil {
 			s.log.Info("cannot restore a columnar segment; dropped it", "err", err)
 			continue
-		}
-		if !list.Final {
-			g.collectedTS = mvcc.TSMax
 		}
 		s.insert(g)
 		r.openIndexes(g, list.Segments[i].Indexes)

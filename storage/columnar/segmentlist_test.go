@@ -66,7 +66,7 @@ func TestOpenDropsUnusableSegments(t *testing.T) {
 		"damaged list": func(f *fixture, _ *segmentFile) { f.damage(list, 20) },
 		"missing list": func(f *fixture, _ *segmentFile) { require.NoError(t, f.opts.FS.Remove(list)) },
 		"previous format": func(f *fixture, _ *segmentFile) {
-			writeFile(t, f.opts.FS, list, withHeader(3, readFile(t, f.opts.FS, list)[metaHeaderSize:]))
+			writeFile(t, f.opts.FS, list, withHeader(fileFormat-1, readFile(t, f.opts.FS, list)[metaHeaderSize:]))
 		},
 		"later format": func(f *fixture, _ *segmentFile) {
 			writeFile(t, f.opts.FS, list, withHeader(fileFormat+1, readFile(t, f.opts.FS, list)[metaHeaderSize:]))

@@ -253,8 +253,6 @@ type SegmentInfo struct {
 	Attached   bool
 	// Clipped means that the files have rows outside the range, which a merge would discard.
 	Clipped bool
-	// OldFormat means that a file has the format without compression, which a merge would convert.
-	OldFormat bool
 	// Small means that the segment was built with LoadOptions.SmallBlocks.
 	Small       bool
 	Rows, Bytes int64 // of the base
@@ -279,7 +277,6 @@ func (s *Store) Segments(start, end []byte) []SegmentInfo {
 			Rows: g.rows(), Bytes: g.bytes(), Changes: g.size.changes, CaughtUp: g.caughtUp, Indexes: g.indexInfos(),
 			DeltaRows: g.size.versions, DeltaLocks: g.size.locks, DeltaValues: g.size.values, DeltaBytes: g.charged,
 		}
-		info.OldFormat = slices.ContainsFunc(g.files, func(f *segmentFile) bool { return f.format == oldestFormat })
 		if g.clipped && g.blocks.total > 0 {
 			info.Bytes = info.Bytes * info.Rows / g.blocks.total
 		}

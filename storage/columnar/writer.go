@@ -114,7 +114,7 @@ func (b *Build) newFileWriter(schema *schema, withKeys bool) (*fileWriter, error
 	s := b.s
 	s.mu.Lock()
 	s.files++
-	f := &segmentFile{name: s.path(strconv.FormatUint(s.files, 36) + fileSuffix), format: fileFormat, refs: 1}
+	f := &segmentFile{name: s.path(strconv.FormatUint(s.files, 36) + fileSuffix), refs: 1}
 	s.mu.Unlock()
 	w := &fileWriter{b: b, file: f, index: new(blockIndex), skip: 1}
 	if err := w.checkSpace(); err != nil {

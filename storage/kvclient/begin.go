@@ -3,8 +3,6 @@ package kvclient
 import (
 	"context"
 	"sync/atomic"
-
-	"github.com/scree-db/scree/internal/feature"
 )
 
 // TxnOptions are the settings of a transaction that cannot change once it has begun. All but Pessimistic are optimizations.
@@ -30,8 +28,6 @@ type TxnOptions struct {
 	WritePrepared bool
 	// AlwaysLarge is for tests. With WritePrepared, it makes a transaction of any size take that path.
 	AlwaysLarge bool
-	// Deprecated: NativeLocks has no effect. Every lock takes a request, with the same result.
-	NativeLocks bool
 	// DeferSnapshot lets the transaction begin without a request, if PiggybackTimestamps has left an unused timestamp. It then has
 	// no snapshot until it reads a key that it has not locked, and may never need one. The caller must call EnsureSnapshot before
 	// it reads through Snapshot or at ReadTS, stores StartTS, or calls SetSerializable.
@@ -50,13 +46,8 @@ func (c *Client) BeginPessimistic(ctx context.Context) (*Txn, error) {
 
 // BeginWith starts a transaction with options.
 func (c *Client) BeginWith(ctx context.Context, o TxnOptions) (*Txn, error) {
-	o.PiggybackTimestamps = o.PiggybackTimestamps && c.features.Active(feature.PiggybackedTimestamps)
-	o.LocalReads = o.LocalReads && c.opts.LocalStore.ID != 0 && c.features.Active(feature.ReadBarriers)
-	o.FollowerAcknowledgement = o.FollowerAcknowledgement && c.opts.LocalStore.ID != 0 &&
-		c.features.Active(feature.FollowerAcknowledgement)
-	o.MultiRegionCommit = o.MultiRegionCommit && c.features.Active(feature.AtomicWrites)
-	o.OnePhaseValidation = o.OnePhaseValidation && c.features.Active(feature.OnePhaseValidation)
-	o.WritePrepared = o.WritePrepared && c.features.Active(feature.WritePrepared)
+	o.LocalReads = o.LocalReads && c.opts.LocalStore.ID != 0
+	o.FollowerAcknowledgement = o.FollowerAcknowledgement && c.opts.LocalStore.ID != 0
 	t := &Txn{c: c, opts: o, first: Snapshot{c: c}}
 	t.ranges.t = t
 	var start issuedTS

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/internal/waits"
@@ -57,8 +58,6 @@ type LocalStore struct {
 	ID uint64 // 0 if there is none
 	// AwaitAcknowledged is that of storage.ReplicatedStore.
 	AwaitAcknowledged func(context.Context, storage.LogPosition) error
-	// Deprecated: LockAndRead is never called.
-	LockAndRead func(context.Context, storage.KeyLock) (value []byte, ok bool)
 	// NoteMultiRegionCommit, if set, is called for each region of a commit that takes one phase if one store leads them all.
 	NoteMultiRegionCommit func(region uint64)
 	// NoteCommitRegions, if set, is called once for such a commit, with the ascending IDs of its regions. keys yields
@@ -104,6 +103,7 @@ func setDefault[T int | time.Duration](v *T, d T) {
 type Client struct {
 	*router    // by keys of transactions
 	placement  Placement
+	features   *feature.Gate
 	resolver   *resolver
 	turn       atomic.Uint64 // of replicas to be read
 	exchange   exchangeStores
@@ -140,7 +140,7 @@ func New(p Placement, d Dialer, opts Options) *Client {
 	c := &Client{placement: p, ingestSlots: make(chan struct{}, max(opts.IngestBytes/opts.sstableBytes(), 1))}
 	c.router = &router{opts: opts, stores: newStores(p, d), regions: newRegionCache(p, txnKeys, opts.Now), metrics: newMetrics()}
 	c.plain = &router{opts: opts, stores: c.stores, regions: newRegionCache(p, plainKeys, opts.Now), metrics: c.metrics}
-	c.features, c.plain.features = featuresOf(p), featuresOf(p)
+	c.features = featuresOf(p)
 	c.ctx, c.cancel = context.WithCancelCause(context.Background())
 	c.beating, c.stopBeat = context.WithCancel(c.ctx)
 	c.resolver = newResolver(c)

@@ -17,7 +17,7 @@ import (
 //
 // Invariants:
 //   - A validation reads at its commit timestamp, so it waits only for pins at lower ones. Pinned commits cannot deadlock.
-//   - Only progress depends on a pin. It is lost when the leader changes, and stores of 0.6 ignore it.
+//   - Only progress depends on a pin. It is lost when the leader changes.
 
 // errPushed says that a reader has moved the transaction's min_commit_ts above the commit timestamp that it has chosen.
 var errPushed = errors.New("the commit timestamp is below min_commit_ts")

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
-
-	"github.com/scree-db/scree/internal/feature"
 )
 
 const (
@@ -55,7 +53,7 @@ func (c *Client) cachedExchangeStores(ctx context.Context) (stores []*metapb.Sto
 
 func (c *Client) findExchangeStores(ctx context.Context) (stores []*metapb.Store, remote bool, err error) {
 	lister, ok := c.placement.(storeLister)
-	if !ok || !c.features.Active(feature.RowExchange) {
+	if !ok {
 		return nil, false, nil
 	}
 	if stores, err = lister.Stores(ctx); err != nil {

@@ -42,7 +42,7 @@ func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exi
 		}
 	}
 	l := &lockCall{
-		t: t, p: &t.guard.pessimism, mode: t.c.sharedMode(), wait: wait, until: t.c.opts.Now().Add(wait), reads: true, onlyExisting: true,
+		t: t, p: &t.guard.pessimism, mode: lockedWith, wait: wait, until: t.c.opts.Now().Add(wait), reads: true, onlyExisting: true,
 	}
 	for len(fresh) > 0 {
 		l.partly = false

@@ -9,15 +9,12 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
-	"github.com/pingcap/tipb/go-tipb"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/codec/kvbatch"
-	"github.com/scree-db/scree/internal/feature"
 )
 
 // Importer is implemented by a Store that can ingest sorted pairs as SSTables.
@@ -38,8 +35,6 @@ type Segments struct {
 	Scan []byte
 	// Range contains the rows. It gets no segments if it has others.
 	Range KeyRange
-	// Deprecated: Columns is ignored. Stores decode the columns from the rows.
-	Columns []arrow.Array
 }
 
 // storeLister is a Placement that can list all stores.
@@ -47,7 +42,7 @@ type storeLister interface {
 	Stores(ctx context.Context) ([]*metapb.Store, error)
 }
 
-// CanIngest reports whether the cluster version and the stores of the Dialer support Ingest.
+// CanIngest reports whether the stores of the Dialer support Ingest.
 func (c *Client) CanIngest(ctx context.Context) (bool, error) {
 	lister, ok := c.placement.(storeLister)
 	if !ok {
@@ -56,9 +51,6 @@ func (c *Client) CanIngest(ctx context.Context) (bool, error) {
 	stores, err := lister.Stores(ctx)
 	if err != nil {
 		return false, err
-	}
-	if !c.features.Active(feature.Ingestion) {
-		return false, nil
 	}
 	for _, meta := range stores {
 		st, err := c.stores.get(ctx, meta.Id)
@@ -141,13 +133,6 @@ func (c *Client) NewIngestion(ctx context.Context, ts uint64) *Ingestion {
 
 // BuildSegments has the stores make columnar segments from the pairs. Call it before Add.
 func (in *Ingestion) BuildSegments(s Segments) { in.segments = s }
-
-// WithColumns calls add.
-//
-// Deprecated: the columns are ignored. Stores decode them from the rows.
-func (in *Ingestion) WithColumns(_ []arrow.Array, _ []*tipb.FieldType, add func() error) error {
-	return add()
-}
 
 // Withdraw returns all pairs that have been added, and forgets them. It returns nil if some have already been sent.
 func (in *Ingestion) Withdraw() *kvbatch.Pairs {

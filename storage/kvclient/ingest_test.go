@@ -3,24 +3,10 @@ package kvclient
 import (
 	"testing"
 
-	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/kvbatch"
 )
-
-func TestIngestionRequiresStoreVersion(t *testing.T) {
-	stores := func(versions ...string) (list []*metapb.Store) {
-		for _, v := range versions {
-			list = append(list, &metapb.Store{Version: v})
-		}
-		return list
-	}
-	require.True(t, KnowIngestion(stores("8.5.2", "8.5.10", "9.0.0")))
-	for _, old := range [][]string{{}, {"8.5.2", "8.5.1"}, {""}, {"8.5.2-alpha"}, {"unknown"}} {
-		require.False(t, KnowIngestion(stores(old...)), "%q", old)
-	}
-}
 
 func TestPairsInRegion(t *testing.T) {
 	var pairs kvbatch.Pairs

@@ -6,7 +6,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -26,9 +25,7 @@ type Lease interface {
 //
 // Deprecated: only the SQL gateway needs it.
 func (t *Txn) SetLease(l Lease) {
-	if t.lease = l; t.c.features.Active(feature.LeasedLocks) { // earlier stores would copy the ID into every version
-		t.source = l.ID().Field()
-	}
+	t.lease, t.source = l, l.ID().Field()
 }
 
 // WatchLeases has the client call ended for the lease of each lock that it waits for. ended must not block. Once it has returned

@@ -109,7 +109,7 @@ func (t *Txn) batchGetLazily(ctx context.Context, keys [][]byte) (found map[stri
 
 // LockReadShared is like LockRead, but takes shared locks.
 func (t *Txn) LockReadShared(ctx context.Context, keys [][]byte, wait time.Duration) error {
-	return t.lockReadAs(ctx, t.c.sharedMode(), keys, wait)
+	return t.lockReadAs(ctx, lockedWith, keys, wait)
 }
 
 func (t *Txn) lockReadAs(ctx context.Context, mode lockMode, keys [][]byte, wait time.Duration) error {

@@ -47,7 +47,7 @@ type LockRequest struct {
 	Range storage.RangeMode
 }
 
-// LockRequestOf describes the request of an entry of LockWaits. ok is false if another client library or release 0.4.0 sent it.
+// LockRequestOf describes the request of an entry of LockWaits. ok is false if another client library sent it.
 func LockRequestOf(w *deadlock.WaitForEntry) (r LockRequest, ok bool) {
 	tag, ok := storage.DecodeWaitTag(w.ResourceGroupTag)
 	return LockRequest{Since: tag.Since, Shared: tag.Shared, Range: tag.Range}, ok

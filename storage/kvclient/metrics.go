@@ -67,7 +67,6 @@ func newMetrics() *metrics {
 	m.deferredSnapshots, m.speculations = shortcut("deferred_snapshot"), shortcut("speculative_read")
 	m.floors, m.followerAcks = shortcut("piggybacked_commit_timestamp"), shortcut("follower_acknowledgement")
 	m.multiRegionCommits = shortcut("multi_region_commit")
-	shortcut("native_lock") // a released series, which stays 0
 	m.storeValidations, m.preparedWrites = shortcut("one_phase_validation"), shortcut("write_prepared")
 	for k, name := range backoffNames {
 		m.waits[k] = m.backoffs.WithLabelValues(name)

@@ -56,7 +56,7 @@ func (t *Txn) Lock(ctx context.Context, keys [][]byte, wait time.Duration) error
 // LockShared is Lock for keys that nobody is to change, but that others may lock so, too. Lock makes such a lock the transaction's own: at once if
 // nobody else has it, else once the others have ended. Two transactions that share a lock and both want that end in *DeadlockError.
 func (t *Txn) LockShared(ctx context.Context, keys [][]byte, wait time.Duration) error {
-	return t.lockAs(ctx, t.c.sharedMode(), keys, wait)
+	return t.lockAs(ctx, lockedWith, keys, wait)
 }
 
 func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait time.Duration) error {
@@ -171,7 +171,7 @@ func (t *Txn) TryLock(ctx context.Context, keys [][]byte) (held [][]byte, err er
 
 // TryLockShared is TryLock for locks that others may share.
 func (t *Txn) TryLockShared(ctx context.Context, keys [][]byte) (held [][]byte, err error) {
-	return t.tryLock(ctx, t.c.sharedMode(), keys)
+	return t.tryLock(ctx, lockedWith, keys)
 }
 
 func (t *Txn) tryLock(ctx context.Context, mode lockMode, keys [][]byte) (held [][]byte, err error) {

@@ -11,7 +11,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -31,9 +30,6 @@ const (
 // RangeLocks lists up to limit granted range locks within a bounded range, ordered by transaction, mode and key. Each has one mode.
 // The list is no snapshot, because it is read region by region. It needs the right to write all keys.
 func (c *Client) RangeLocks(ctx context.Context, r KeyRange, limit int) ([]HeldRange, error) {
-	if !c.features.Active(feature.RangeLocks) {
-		return nil, nil
-	}
 	var all []HeldRange
 	var last HeldRange // of the current region
 	for bo := c.newBackoff(c.opts.ReadBudget); len(all) < limit && bytes.Compare(r.Start, r.End) < 0; {

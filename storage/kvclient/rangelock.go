@@ -18,7 +18,7 @@ import (
 )
 
 // RangeLock names a bounded key range that a transaction has read, and that others must not change until it ends.
-// Range locks need cluster version 0.7; see docs/internals/range-locks.md.
+// See docs/internals/range-locks.md.
 type RangeLock struct {
 	KeyRange
 	// Exclusive also keeps other transactions from locking keys in the range.

@@ -10,7 +10,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
 	"github.com/scree-db/scree/codec/rawvalue"
-	"github.com/scree-db/scree/internal/feature"
 )
 
 // APIVersion detects the cluster's API version. It probes a store with each version in turn, because a store accepts requests
@@ -33,9 +32,6 @@ func (c *Client) APIVersion(ctx context.Context) (kvrpcpb.APIVersion, error) {
 	}
 	return kvrpcpb.APIVersion_V1, nil
 }
-
-// ErrNoExport is returned by Export if the cluster version does not support it.
-var ErrNoExport = errors.New("the export of raw keys requires cluster version 0.3: " + feature.FinalizeHint)
 
 // Export iterates over kr like a forward Scan. The values are in the format of package rawvalue, which includes the expiry time.
 func (r *Raw) Export(ctx context.Context, kr KeyRange) Iterator {
@@ -64,9 +60,6 @@ func (it *exporter) Next() (key, val []byte, ok bool, err error) {
 func (it *exporter) fetch() error {
 	if it.r.invalid != nil {
 		return it.r.invalid
-	}
-	if !it.r.router.features.Active(feature.RawExport) {
-		return ErrNoExport
 	}
 	var part KeyRange
 	var resp *kvrpcpb.RawCoprocessorResponse

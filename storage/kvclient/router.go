@@ -10,18 +10,16 @@ import (
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/metapb"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/waits"
 )
 
 // router routes requests to regions, and retries with back-off after region errors and connection failures. A Client has one router
 // per key encoding. It is safe for concurrent use: its fields are constant or atomic, and the caches have their own locks.
 type router struct {
-	opts     Options
-	stores   *stores
-	regions  *regionCache
-	metrics  *metrics
-	features *feature.Gate
+	opts    Options
+	stores  *stores
+	regions *regionCache
+	metrics *metrics
 
 	sleepers, lockSleepers atomic.Int64 // see sleepersOf
 }

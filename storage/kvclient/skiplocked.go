@@ -7,7 +7,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/errorpb"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage"
 )
 
@@ -24,7 +23,7 @@ func (t *Txn) LockFree(ctx context.Context, keys [][]byte, n int) (locked []bool
 //
 // Deprecated: only the SQL gateway needs it.
 func (t *Txn) LockFreeShared(ctx context.Context, keys [][]byte, n int) (locked []bool, err error) {
-	return t.lockFree(ctx, t.c.sharedMode(), keys, n)
+	return t.lockFree(ctx, lockedWith, keys, n)
 }
 
 // freeValuesMax is the number of locks up to which LockFree also fetches the values, since a job that is taken is changed next.
@@ -67,8 +66,7 @@ func (t *Txn) lockFree(ctx context.Context, mode lockMode, keys [][]byte, n int)
 }
 
 func (f *lockFreeCall) needsPlainLock(i int) bool {
-	return f.p == nil || f.orphaned[i] || !f.t.c.features.Active(feature.TryLocks) ||
-		f.t.buf.lockOf(f.keys[i]) != notLocked || f.t.buf.mustNotExist(f.keys[i])
+	return f.p == nil || f.orphaned[i] || f.t.buf.lockOf(f.keys[i]) != notLocked || f.t.buf.mustNotExist(f.keys[i])
 }
 
 // lockPlain tries a key with an ordinary lock request, if it needs any.

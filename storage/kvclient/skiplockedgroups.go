@@ -19,7 +19,7 @@ func (t *Txn) LockFreeGroups(ctx context.Context, groups [][][]byte, n int) (loc
 //
 // Deprecated: only the SQL gateway needs it.
 func (t *Txn) LockFreeGroupsShared(ctx context.Context, groups [][][]byte, n int) (locked []bool, err error) {
-	return t.lockFreeGroups(ctx, t.c.sharedMode(), groups, n)
+	return t.lockFreeGroups(ctx, lockedWith, groups, n)
 }
 
 // lockFreeGroups locks a window of groups in one call, which takes all of its locks or none. The window is halved after a failure

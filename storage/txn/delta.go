@@ -16,7 +16,7 @@ const defaultDeltaValueMin = 16 << 10
 func (m *Manager) deltaMin(mutations []*kvrpcpb.Mutation) int {
 	least := cmp.Or(m.opts.DeltaValueMin, defaultDeltaValueMin)
 	large := slices.ContainsFunc(mutations, func(mu *kvrpcpb.Mutation) bool { return isLargePut(mu, least) })
-	if !large || m.opts.Deltas != nil && !m.opts.Deltas() {
+	if !large {
 		return 0
 	}
 	return least

@@ -129,20 +129,17 @@ func TestDeltasSurviveGC(t *testing.T) {
 	})
 }
 
-// Updates beside a blob store it once, unless a store of the cluster cannot read deltas.
+// Updates beside a blob store it once.
 func TestUpdatesShareTheirBlob(t *testing.T) {
-	for allowed, want := range map[bool]int{true: 1, false: 20} {
-		store, m := newManager(t)
-		m.opts.Deltas = func() bool { return allowed }
-		h := &history{t: t, m: m, ts: 100, vals: map[string][]committed{}}
-		for i := range 10 {
-			h.commit(kvrpcpb.Op_Put, "k", strings.Repeat("1", i)+blob(1))
-			h.twoPhases("k", blob(1)+strings.Repeat("2", i), true)
-		}
-		h.check(h.ts)
-		stored, _ := storedValues(t, store)
-		require.Len(t, stored, want)
+	store, m := newManager(t)
+	h := &history{t: t, m: m, ts: 100, vals: map[string][]committed{}}
+	for i := range 10 {
+		h.commit(kvrpcpb.Op_Put, "k", strings.Repeat("1", i)+blob(1))
+		h.twoPhases("k", blob(1)+strings.Repeat("2", i), true)
 	}
+	h.check(h.ts)
+	stored, _ := storedValues(t, store)
+	require.Len(t, stored, 1)
 }
 
 // A transaction that was granted its lock early takes the base of the commit that is still in flight, not of the version before it.

@@ -38,12 +38,6 @@ type ManagerOptions struct {
 	Resume func(ctx context.Context)
 	// ResponseBytesMax bounds the pairs of one response: beyond it reads fail, 512 MiB by default.
 	ResponseBytesMax int
-	// LongRecords tells whether all stores read write records with up to mvcc.RecordValueMax bytes of a value; nil: they do.
-	LongRecords func() bool
-	// Deltas reports whether all stores read records with an mvcc.Delta; nil means yes. It is called only if one could be written.
-	Deltas func() bool
-	// WritePrepared reports whether all stores read prepared versions; nil means no. The store's snapshots must apply the commit map.
-	WritePrepared func() bool
 	// DeltaValueMin is the length from which a value is compared with the one that it replaces, 16 KiB by default.
 	DeltaValueMin int
 	// Defer, if set, admits each large write of low priority that ends a transaction, such as a batch of its secondary keys. It may
@@ -119,14 +113,6 @@ func (o ManagerOptions) withDefaults() ManagerOptions {
 		o.Logger = slog.Default()
 	}
 	return o
-}
-
-// recordValueMax is the length up to which values ride in write records that no lock comes before.
-func (m *Manager) recordValueMax() int {
-	if m.opts.LongRecords == nil || m.opts.LongRecords() {
-		return mvcc.RecordValueMax
-	}
-	return mvcc.ShortValueMax
 }
 
 // RegionOf returns the region a request is meant for.

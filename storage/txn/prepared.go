@@ -16,7 +16,7 @@ import (
 // asksPrepared reports whether a prewrite may write prepared versions.
 func (m *Manager) asksPrepared(p *prewrite) bool {
 	return p.req.Context.GetRequestSource() == storage.WritePreparedSource && !p.choosesTS() &&
-		m.opts.WritePrepared != nil && m.opts.WritePrepared() && slices.ContainsFunc(p.keys, p.mayPrepare)
+		slices.ContainsFunc(p.keys, p.mayPrepare)
 }
 
 // mayPrepare reports whether a mutation can become a prepared version. The primary key's lock is stored, because it decides.

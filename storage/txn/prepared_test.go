@@ -30,9 +30,7 @@ func (s mappedStore) Snapshot(ctx context.Context, at storage.Region, o storage.
 }
 
 func newPreparingManager(store storage.Store) *Manager {
-	m := newManagerOn(mappedStore{store})
-	m.opts.WritePrepared = func() bool { return true }
-	return m
+	return newManagerOn(mappedStore{store})
 }
 
 // clearStore removes all transactional data.

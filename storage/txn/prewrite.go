@@ -480,7 +480,7 @@ func (p *prewrite) newWrite(c *command, k *prewriteKey) mvcc.Write {
 	w := mvcc.Write{Type: t, StartTS: p.req.StartVersion, TxnSource: storage.WithoutLease(p.req.Context.GetTxnSource())}
 	w.LastChangeTS, w.LastChangeVersions = k.lastChangeTS, k.lastChangeVersions
 	if t == mvcc.WritePut {
-		w.ShortValue, w.Delta = p.value(c, k, c.m.recordValueMax()), k.delta
+		w.ShortValue, w.Delta = p.value(c, k, mvcc.RecordValueMax), k.delta
 	}
 	return w
 }

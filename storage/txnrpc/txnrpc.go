@@ -1,5 +1,5 @@
 // Package txnrpc defines the gRPC service scree.Txn, by which gateways save round trips. It carries storage.ReadBarrier and
-// storage.Piggyback, for which TiKV's protocol has no fields. Stores have it from cluster version 0.6.
+// storage.Piggyback, for which TiKV's protocol has no fields.
 package txnrpc
 
 import (

@@ -20,12 +20,9 @@ import (
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/storage/kvclient"
 	"github.com/scree-db/scree/tests/lib/testcluster"
@@ -171,7 +168,7 @@ func TestStores(t *testing.T) {
 		test func(*bucket)
 	}{
 		{"spread", testSpread}, {"skipping", testSkipping}, {"deaths", testDeaths}, {"direct requests", testDirectRequests},
-		{"secrets", testSecrets}, {"earlier release", testEarlierRelease}, {"changed file", testChangedFile},
+		{"secrets", testSecrets}, {"changed file", testChangedFile},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b := *shared
@@ -316,22 +313,6 @@ func testChangedFile(b *bucket) {
 		return false
 	})
 	assert.Contains(b.t, b.s.fails(1105, b.overFiles("SELECT SUM(amount) FROM sales s")), "changed")
-}
-
-type placementOf07 struct{ *pdclient.Client }
-
-func (placementOf07) Features() *feature.Gate { return feature.NewGate(7, nil) }
-
-// Until an upgrade from 0.7.0 is finalized, no store gets a request for files, and no definition has the functions.
-func testEarlierRelease(b *bucket) {
-	db, _ := b.StartRemote("older", func(c *sqlgateway.ClientConfig) { c.Placement = placementOf07{b.Nodes.PD()} })
-	b.s = connect(b.t, db)
-	defer b.s.conn.Close()
-	b.compare(joinQuery)
-	assert.Contains(b.t, b.analyze(joinQuery), "parts:{stores:0, gateway:1}")
-	b.withExchanges(func() { assert.NotRegexp(b.t, `parts:\{stores:[1-9]`, b.analyze(shuffleQuery)) })
-	_, err := b.s.try("CREATE PROCEDURE p() SELECT * FROM read_csv('a.csv')")
-	assert.ErrorContains(b.t, err, "cluster version 0.8 is required")
 }
 
 // A store keeps to the endpoints of its own configuration, whatever the gateway allows.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"strconv"
 	"sync"
@@ -18,34 +19,13 @@ import (
 
 // This file has the steps of TestReleases that concern the cluster version.
 
-// newSyntax is a program that 0.5.0 cannot parse.
-const newSyntax = "CREATE PROCEDURE new_syntax() (SELECT v FROM account) FOR UPDATE"
-
 // requireGated checks that a cluster of new processes still has the old version.
 func (u *upgrade) requireGated() {
 	state := ctl(u.t, u.pd, "upgrade")[0]
-	require.Equal(u.t, u.version.String(), state["cluster_version"])
-	u.pending = state["latest_version"] != u.version.String()
+	require.Equal(u.t, feature.Floor.String(), state["cluster_version"])
+	u.pending = state["latest_version"] != feature.Floor.String()
 	require.Equal(u.t, !u.pending, state["finalized"])
 	require.Zero(u.t, state["blockers"])
-	var gated []string
-	if u.version < feature.StoredSyntax.Version() {
-		gated = append(gated, newSyntax, adoptCompatibility)
-	}
-	if u.version < feature.RangeLocks.Version() {
-		gated = append(gated, "SET GLOBAL scree_range_locks = ON")
-	}
-	if u.version < feature.SpatialOperations.Version() {
-		gated = append(gated, "SELECT ST_Union(POINT(1, 1), POINT(2, 2))")
-	}
-	if u.version < feature.AutoTLS.Version() {
-		gated = append(gated, "SET GLOBAL scree_auto_tls = ON")
-	}
-	for _, text := range gated {
-		_, err := u.gateways[0].open(u.t).Exec(text)
-		require.ErrorContains(u.t, err, "Error 1235")
-		require.ErrorContains(u.t, err, "scree ctl upgrade finalize")
-	}
 }
 
 // undo returns all processes to the old release, which must then read everything.
@@ -77,31 +57,22 @@ func (u *upgrade) redo() {
 	}
 }
 
-// finalize checks that the new features are active at once, and that processes of the old release are refused. Without a new
-// cluster version, they must still work.
+// finalize checks that processes of the old release are refused. Without a new cluster version, they must still work.
 func (u *upgrade) finalize() {
 	require.Equal(u.t, true, ctl(u.t, u.pd, "upgrade", "finalize")[0]["finalized"])
-	u.finalized = true
-	mustExec(u.t, u.gateways[1].open(u.t), newSyntax, "CALL new_syntax()")
 	u.requireRangeLocks()
-	if u.version < feature.AutoTLS.Version() && !u.first { // the gateways of the first release leave no trace
-		requireTLSOffered(u.t, false, u.gateways[0], u.gateways[1])
-		mustExec(u.t, u.gateways[0].open(u.t), "SET GLOBAL scree_auto_tls = ON")
-		requireTLSOffered(u.t, true, u.gateways[0], u.gateways[1])
-	}
 	if !u.pending {
 		u.replaceGateway(u.old, 0)
 		u.replace(u.old, &u.pd, "pd", 0)
-		mustExec(u.t, u.gateways[0].open(u.t), "CALL new_syntax()")
+		u.transfer()
 		return
 	}
-	u.requireRefused("store", 3, "--pd", u.pd.pd)
-	if !u.first { // its gateways do not register
-		u.requireRefused("gateway", 3, "--pd", u.pd.pd)
-	}
+	refusal := fmt.Sprintf("Scree %s.0 or later", feature.Latest())
+	u.requireRefused(u.old, refusal, "store", 3, "--pd", u.pd.pd)
+	u.requireRefused(u.old, refusal, "gateway", 3, "--pd", u.pd.pd)
 	u.writer.pause(func() {
 		require.Equal(u.t, 0, u.pd.stop(u.t))
-		u.requireRefused("pd", 0)
+		u.requireRefused(u.old, refusal, "pd", 0)
 		u.pd = u.start(launch.Scree(u.t), "pd", 0)
 	})
 }
@@ -124,17 +95,16 @@ func (u *upgrade) requireRangeLocks() {
 	}
 }
 
-func (u *upgrade) requireRefused(role string, i int, flags ...string) {
+func (u *upgrade) requireRefused(release, refusal, role string, i int, flags ...string) {
 	ctx, cancel := context.WithTimeout(u.t.Context(), patience)
 	defer cancel()
 	args := []string{role, "--data-dir", filepath.Join(u.dir, role+strconv.Itoa(i)), "--port-offset", strconv.Itoa(u.port + i)}
-	out, err := launch.CommandContext(ctx, u.old, append(args, flags...)...).CombinedOutput()
+	out, err := launch.CommandContext(ctx, release, append(args, flags...)...).CombinedOutput()
 	require.Error(u.t, err, role)
-	require.Regexp(u.t, `Scree 0\.\d+\.0 or later`, string(out), role)
+	require.Contains(u.t, string(out), refusal, role)
 }
 
-// steadyWriter is a client whose statements must not fail. It edits a value that is large enough to be stored as deltas. The
-// methods of a nil steadyWriter do not write.
+// steadyWriter is a client whose statements must not fail. It edits a value that is large enough to be stored as deltas.
 type steadyWriter struct {
 	t    *testing.T
 	stop func()
@@ -167,26 +137,19 @@ func (w *steadyWriter) write() {
 
 // pause runs f between two statements.
 func (w *steadyWriter) pause(f func()) {
-	if w != nil {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		require.NoError(w.t, w.err)
-	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	require.NoError(w.t, w.err)
 	f()
 }
 
 // use moves the client to another gateway.
 func (w *steadyWriter) use(db *sql.DB) {
-	if w != nil {
-		w.pause(func() { w.db = db })
-	}
+	w.pause(func() { w.db = db })
 }
 
 // finish stops the client, and checks that each of its statements has had its effect once.
 func (w *steadyWriter) finish() {
-	if w == nil {
-		return
-	}
 	w.stop()
 	require.NoError(w.t, w.err)
 	var n, added int

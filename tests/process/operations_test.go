@@ -161,7 +161,7 @@ func (c *operatedCluster) checkPrivileges() {
 	}
 	status, _ := c.ask(12321, "/", "", func(r *http.Request) { r.Host = "scree.default.svc.example" })
 	require.Equal(c, http.StatusMisdirectedRequest, status)
-	for _, path := range []string{"/config", "/debug/log", "/debug/triggers"} {
+	for _, path := range []string{"/config", "/debug/log"} {
 		status, _ = c.ask(12321, path, "", nil)
 		require.Equal(c, http.StatusNotFound, status, "the console's port does not serve %s", path)
 	}

@@ -293,7 +293,6 @@ func (s *secureCluster) checkHTTP(t *testing.T, clients []string) {
 		{20180, "/metrics", "200 200 200 200 200 401" + closed},
 		{20180, "/debug/pprof/cmdline", "200 403 200 403 403 401" + closed},
 		{10080, "/metrics", "200 200 200 200 200 401" + closed},
-		{10080, "/debug/triggers", "200 403 200 403 403 401" + closed},
 		{12321, "/", "200 200 200 200 200 401" + closed},
 	} {
 		var got []string

@@ -13,11 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/tests/lib/launch"
 	"github.com/scree-db/scree/tests/lib/sqltest"
 )
@@ -43,59 +40,21 @@ func buildRelease(t *testing.T, commit string) string {
 
 // TestReleases performs the rolling upgrade of docs/operating/upgrade.md from the last release, with DML and DDL at both gateways
 // after each step. It then returns to that release, upgrades again and finalizes. A client writes throughout.
-// SCREE_ALL_RELEASES=1 does so from every release; those before 0.5.0 are not returned to.
+// SCREE_ALL_RELEASES=1 adds the upgrade by a full stop from every other release.
 func TestReleases(t *testing.T) {
 	parallel(t, heavy, 80)
 	text, err := os.ReadFile("testdata/releases")
 	require.NoError(t, err)
 	commits := strings.Fields(string(text))
 	for i, commit := range commits {
-		if i < len(commits)-1 && os.Getenv("SCREE_ALL_RELEASES") == "" {
-			continue
-		}
-		t.Run(commit[:12], func(t *testing.T) {
-			u := &upgrade{t: t, old: buildRelease(t, commit), first: i == 0, version: feature.Version(i + 1)}
-			if u.version == 5 {
-				t.Run("lost disk", func(t *testing.T) { loseDiskDuringUpgrade(t, u.old) })
+		run := (*upgrade).roll
+		if i < len(commits)-1 {
+			if run = (*upgrade).stopAndStart; os.Getenv("SCREE_ALL_RELEASES") == "" {
+				continue
 			}
-			u.run()
-		})
+		}
+		t.Run(commit[:12], func(t *testing.T) { run(startOldCluster(t, buildRelease(t, commit))) })
 	}
-}
-
-// loseDiskDuringUpgrade starts a node on an empty disk beside two nodes of release 0.5, whose leader does not replace its member.
-// The node must not be ready, and so allow the next one to stop, before the operator has done that. Those nodes have no
-// route /can-stop, so the command has to find the answer.
-func loseDiskDuringUpgrade(t *testing.T, old string) {
-	c := newNodeCluster(t)
-	c.flags = []string{"--join", strings.Join([]string{c.addr(2379, 0), c.addr(2379, 1), c.addr(2379, 2)}, ",")}
-	nodes := []*process{c.launchRelease(old, 0), c.launchRelease(old, 1), c.launchRelease(old, 2)}
-	c.await(nodes...)
-	awaitReplicas(t, nodes[0])
-	for i, port := range []int{2379, 20180, 10080} {
-		awaitMayStop(t, c.addr(port, i))
-	}
-	mustExec(t, nodes[0].open(t), "CREATE TABLE a (v INT)", "CREATE USER app",
-		"CREATE DEFINER = app TRIGGER stamp BEFORE INSERT ON a FOR EACH ROW SET NEW.v = 1")
-	nodes[2].kill(t)
-	require.Eventually(t, func() bool { // during an election, the refusal has another reason
-		_, stderr, code := scree(t, "ctl", "can-stop", c.addr(10080, 0))
-		assert.NotZero(t, code)
-		return strings.Contains(stderr, c.addr(2379, 2)+" is not ready")
-	}, patience, commandTick)
-	require.NoError(t, os.RemoveAll(c.dirOf(2)))
-	c.await(c.launch(2))
-	stdout, stderr, code := scree(t, "ctl", "ready", "tidb", c.addr(10080, 2))
-	require.NotZero(t, code)
-	require.Contains(t, stdout+stderr, "scree ctl remove-member "+c.addr(2379, 2))
-	stdout, stderr, _ = scree(t, "ctl", "upgrade", "--pd", c.addr(2379, 0))
-	require.Contains(t, stdout+stderr, `trigger "stamp"`, "the new gateway checks triggers while an old placement driver leads")
-	ctl(t, nodes[0], "remove-member", c.addr(2379, 2))
-	require.Eventually(t, func() bool {
-		_, _, code := scree(t, "ctl", "ready", "tidb", c.addr(10080, 2))
-		return code == 0
-	}, patience, commandTick)
-	require.Len(t, ctl(t, nodes[0], "members"), 3)
 }
 
 func awaitMayStop(t *testing.T, args ...string) {
@@ -112,23 +71,18 @@ const commandTick = 400 * time.Millisecond
 
 // upgrade is a cluster during a rolling upgrade.
 type upgrade struct {
-	t       *testing.T
-	old     string
-	first   bool            // old is the first release, which lacks many statements
-	version feature.Version // of old
+	t   *testing.T
+	old string
 
-	dir       string
-	port      int
-	pd        *process
-	stores    []*process
-	gateways  []*process
-	isNew     []bool // by gateway
-	writer    *steadyWriter
-	finalized bool
+	dir      string
+	port     int
+	pd       *process
+	stores   []*process
+	gateways []*process
+	writer   *steadyWriter
 	// pending is set if this release has a later cluster version than old, which it does from its first new feature on.
 	pending bool
-	// backups is the location of a schedule, or empty if old has none.
-	backups string
+	backups string // the location of a schedule
 
 	phase        int
 	finalQueries []string // queries that must succeed after the upgrade
@@ -151,9 +105,7 @@ func (u *upgrade) replace(release string, p **process, role string, i int) {
 
 func (u *upgrade) replaceStores(release string) {
 	for i := range u.stores {
-		if u.version >= 4 {
-			awaitMayStop(u.t, fmt.Sprint("127.0.0.1:", 20180+u.port+i), "--pd", u.pd.pd)
-		}
+		awaitMayStop(u.t, fmt.Sprint("127.0.0.1:", 20180+u.port+i), "--pd", u.pd.pd)
 		u.replace(release, &u.stores[i], "store", i)
 		require.Eventually(u.t, func() bool {
 			return !slices.ContainsFunc(ctl(u.t, u.pd, "stores"), func(s map[string]any) bool { return s["state"] != "Up" })
@@ -165,31 +117,67 @@ func (u *upgrade) replaceStores(release string) {
 func (u *upgrade) replaceGateway(release string, i int) {
 	u.writer.use(u.gateways[1-i].open(u.t))
 	u.replace(release, &u.gateways[i], "gateway", i)
-	u.isNew[i] = release != u.old
 }
 
-func (u *upgrade) run() {
-	t := u.t
+// startOldCluster starts a process of a release for each role, and creates a table.
+func startOldCluster(t *testing.T, release string) *upgrade {
 	port, err := strconv.Atoi(freeOffset(t))
 	require.NoError(t, err)
-	u.dir, u.port, u.isNew = t.TempDir(), port, make([]bool, 2)
-	u.pd = u.start(u.old, "pd", 0)
-	for i := range 3 {
-		u.stores = append(u.stores, u.start(u.old, "store", i))
-	}
-	for i := range 2 {
-		u.gateways = append(u.gateways, u.start(u.old, "gateway", i))
-	}
+	u := &upgrade{t: t, old: release, dir: t.TempDir(), port: port}
+	u.startAll(release)
 	awaitReplicas(t, u.pd)
 	mustExec(t, u.gateways[0].open(t), "CREATE TABLE account (id INT PRIMARY KEY, v INT NOT NULL)",
 		"INSERT INTO account VALUES (1, 1000), (2, 1000)")
+	return u
+}
+
+func (u *upgrade) startAll(release string) {
+	u.pd, u.stores, u.gateways = u.start(release, "pd", 0), nil, nil
+	for i := range 3 {
+		u.stores = append(u.stores, u.start(release, "store", i))
+	}
+	for i := range 2 {
+		u.gateways = append(u.gateways, u.start(release, "gateway", i))
+	}
+}
+
+// stopAndStart upgrades from a release below the floor. New processes refuse to run beside its processes, which go on working.
+func (u *upgrade) stopAndStart() {
+	const advice = "stop all processes of the cluster"
+	current := launch.Scree(u.t)
+	u.requireRefused(current, advice, "gateway", 3, "--pd", u.pd.pd)
+	require.Equal(u.t, 0, u.stores[0].stop(u.t))
+	u.requireRefused(current, advice, "store", 0, "--pd", u.pd.pd)
+	u.stores[0] = u.start(u.old, "store", 0)
+	require.Equal(u.t, 0, u.pd.stop(u.t))
+	u.requireRefused(current, advice, "pd", 0)
+	u.pd = u.start(u.old, "pd", 0)
+	require.Eventually(u.t, func() bool { // the gateways have to find the placement driver again
+		return !slices.ContainsFunc(u.gateways, func(g *process) bool {
+			_, err := g.open(u.t).Exec("UPDATE account SET v = v")
+			return err != nil
+		})
+	}, patience, commandTick)
+	u.transfer()
+
+	for _, p := range slices.Concat(u.gateways, u.stores, []*process{u.pd}) {
+		require.Equal(u.t, 0, p.stop(u.t))
+	}
+	u.startAll(current)
+	u.requireGated()
+	u.requireRefused(u.old, "Scree 0.8.0 or later", "store", 3, "--pd", u.pd.pd)
+	u.runWorkload("all processes are new")
+	require.Equal(u.t, true, ctl(u.t, u.pd, "upgrade", "finalize")[0]["finalized"])
+	u.verify(u.gateways[0])
+}
+
+// roll upgrades from the last release.
+func (u *upgrade) roll() {
 	u.scheduleBackups()
 	u.runWorkload("all processes are old")
-	if !u.first { // its stores stop abruptly
-		u.writer = startSteadyWriter(t, u.gateways[0].open(t))
-	}
+	u.writer = startSteadyWriter(u.t, u.gateways[0].open(u.t))
 
-	current := launch.Scree(t)
+	current := launch.Scree(u.t)
 	u.replace(current, &u.pd, "pd", 0)
 	u.runWorkload("the placement driver is new")
 	u.replaceStores(current)
@@ -199,14 +187,9 @@ func (u *upgrade) run() {
 		u.runWorkload(fmt.Sprintf("%d gateways are new", i+1))
 	}
 	u.requireGated()
-	if u.version >= 5 {
-		u.undo()
-		u.redo()
-	}
+	u.undo()
+	u.redo()
 	u.finalize()
-	if u.first {
-		u.runWorkload("the upgrade is finalized")
-	}
 	u.writer.finish()
 	for _, g := range u.gateways {
 		u.verify(g)
@@ -265,75 +248,40 @@ var definitions = []definition{
 	{"CREATE USER user# IDENTIFIED BY 'secret'", "SHOW GRANTS FOR user#"},
 	{"GRANT SELECT ON test.* TO user#", ""},
 	{"SET GLOBAL wait_timeout = 28000", ""},
-}
-
-// routines are persisted only by releases after bcf81b7.
-var routines = []definition{
 	{"CREATE PROCEDURE procedure#() SELECT 7", "CALL procedure#()"},
 	{"CREATE FUNCTION function#() RETURNS INT DETERMINISTIC RETURN 7", "SELECT function#()"},
 	{"CREATE EVENT event# ON SCHEDULE EVERY 1 DAY DO SELECT 1", "SHOW CREATE EVENT event#"},
-}
-
-// printedViews use syntax that release 0.5.0 stored in another form than this one does.
-var printedViews = []definition{
+	{"CREATE TABLE place# (id INT PRIMARY KEY, p POINT NOT NULL SRID 0, e VECTOR(2), SPATIAL INDEX (p))", "SELECT * FROM place#"},
+	{"CREATE MATERIALIZED VIEW counted# AS SELECT COUNT(DISTINCT d.id) n FROM doc# d LEFT JOIN checked# c ON c.id = d.id",
+		"SELECT * FROM counted#"},
 	{"CREATE VIEW printed# AS SELECT a.id, COUNT(*) FILTER (WHERE b.n > 0) c FROM account a FULL OUTER JOIN (SELECT 1) b (n) " +
 		"ON a.id = b.n GROUP BY ALL QUALIFY RANK() OVER (ORDER BY a.id) < 3 ORDER BY c NULLS LAST", "SELECT * FROM printed#"},
 }
 
-// runWorkload runs all definitions at each gateway. An object created at one gateway must be usable at the other. A statement may
-// fail only because a gateway is too old for it, and transactions must keep working at both.
+// runWorkload runs all definitions at each gateway. An object created at one gateway must be usable at the other. Transactions must
+// keep working at both.
 func (u *upgrade) runWorkload(phase string) {
 	u.t.Log(phase)
 	for i, g := range u.gateways {
 		u.phase++
 		number := strconv.Itoa(u.phase)
-		list := definitions
-		if u.isNew[i] {
-			list = append(list[:len(list):len(list)], routines...)
-		}
-		if u.version >= 5 {
-			list = slices.Concat(list, printedViews)
-		}
 		db := g.open(u.t)
-		for _, d := range list {
+		for _, d := range definitions {
 			text, query := strings.ReplaceAll(d.text, "#", number), strings.ReplaceAll(d.query, "#", number)
 			ctx, cancel := context.WithTimeout(u.t.Context(), patience)
 			_, err := db.ExecContext(ctx, text)
 			cancel()
-			if err != nil {
-				u.requireVersionError(i, text, err)
-				continue
-			}
+			require.NoError(u.t, err, text)
 			if query == "" {
 				continue
 			}
 			u.finalQueries = append(u.finalQueries, query)
-			for j, other := range u.gateways {
-				if u.isNew[j] || !u.first {
-					sqltest.Query(u.t, other.open(u.t), query)
-				}
+			for _, other := range u.gateways {
+				sqltest.Query(u.t, other.open(u.t), query)
 			}
 		}
 		u.transfer()
-		if u.isNew[i] || !u.first { // the first release does not detect client disconnects
-			u.cancelBlockedDDL(db, u.gateways[1-i].open(u.t), number)
-		}
-	}
-}
-
-// requireVersionError accepts only errors caused by the first release: an old gateway does not know the statement or its object, or
-// a new gateway refuses it because the upgrade is not finalized.
-func (u *upgrade) requireVersionError(gateway int, text string, err error) {
-	u.t.Helper()
-	var e *mysql.MySQLError
-	require.ErrorAs(u.t, err, &e, text)
-	require.True(u.t, u.first, "%s: %v", text, err)
-	if !u.isNew[gateway] {
-		return
-	}
-	require.False(u.t, u.finalized, "%s: %v", text, err)
-	if e.Number != 1146 && e.Number != 1410 { // these refer to a table or user whose creation was refused
-		require.Contains(u.t, e.Message, "scree ctl upgrade finalize", text)
+		u.cancelBlockedDDL(db, u.gateways[1-i].open(u.t), number)
 	}
 }
 

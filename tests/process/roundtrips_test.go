@@ -52,7 +52,7 @@ func TestRoundTrips(t *testing.T) {
 	}
 	for _, db := range r.sessions {
 		mustExec(t, db, "SET scree_disabled_optimizations = 'piggybacked_timestamps,local_reads,follower_acknowledgement,"+
-			"multi_region_commit,one_phase_validation,native_lock,write_prepared'")
+			"multi_region_commit,one_phase_validation,write_prepared'")
 	}
 	before := c.optimizationUses()
 	for range nodes {
@@ -74,9 +74,7 @@ func (c *nodeCluster) optimizationUses() []float64 {
 		require.NoError(c.t, err)
 		text, err := io.ReadAll(resp.Body)
 		require.NoError(c.t, errors.Join(err, resp.Body.Close()))
-		const removed = `scree_txn_optimizations_total{type="native_lock"} 0` // a released series
-		require.Contains(c.t, string(text), removed)
-		for i, line := range optimizationUse.FindAllString(strings.Replace(string(text), removed, "", 1), -1) {
+		for i, line := range optimizationUse.FindAllString(string(text), -1) {
 			n, err := strconv.ParseFloat(strings.Fields(line)[1], 64)
 			require.NoError(c.t, err)
 			sums[i] += n

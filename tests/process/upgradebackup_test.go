@@ -5,7 +5,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
 	"github.com/scree-db/scree/tests/lib/launch"
 )
@@ -13,18 +12,12 @@ import (
 // This file has the steps of TestReleases that concern a backup schedule, which the gateways of both releases run in turn.
 
 func (u *upgrade) scheduleBackups() {
-	if u.version < feature.BackupSchedules.Version() {
-		return
-	}
 	u.backups = objectstoretest.Start(u.t).URL("bucket/shop")
 	mustExec(u.t, u.gateways[0].open(u.t), "CREATE BACKUP SCHEDULE s TO '"+u.backups+"' LOG EVERY 2 SECOND RETENTION 1 DAY")
 }
 
 // verifyBackups checks with the command of a release that the first full backup and its log lead to the present.
 func (u *upgrade) verifyBackups(release string) {
-	if u.backups == "" {
-		return
-	}
 	awaitRestorable(u.t, u.gateways[0].open(u.t))
 	out, err := launch.Command(release, "backup", "verify", u.backups).CombinedOutput()
 	require.NoError(u.t, err, "%s", out)

@@ -14,9 +14,8 @@ import (
 )
 
 // TestAutoIncrement inserts with generated and given values at all gateways. Each generated value must exceed all that were
-// acknowledged before it was requested. A run has three parts:
+// acknowledged before it was requested. A run has two parts:
 //
-//   - an upgrade, beside a gateway and a leader of release 0.7.0;
 //   - planned stops and transfers, which must leave no gap;
 //   - crashes, pauses, lost messages, faults of the stores, and restores.
 func TestAutoIncrement(t *testing.T) { eachOfSeeds(t, *autoIncSeeds, runAutoIncrement) }
@@ -28,7 +27,8 @@ func runAutoIncrement(w *raftsim.World) error {
 			r.task(func() { r.insertAnywhere(fmt.Sprint("session ", i), rng) })
 		}
 		defer func() { r.stop = true }()
-		for _, part := range []func(*rand.Rand) error{r.upgrade, r.plannedStops, r.faults} {
+		r.elect(r.processes[0])
+		for _, part := range []func(*rand.Rand) error{r.plannedStops, r.faults} {
 			if err := part(w.Fork()); err != nil {
 				return err
 			}
@@ -133,30 +133,6 @@ func (r *idRun) exclusively(do func() error) error {
 }
 
 func (r *idRun) pause(rng *rand.Rand) { r.sleep(time.Duration(rng.IntN(400)) * time.Millisecond) }
-
-func (r *idRun) upgrade(rng *rand.Rand) error {
-	old := &oldGateway{client: r.client("old gateway", nil, -1), key: autoinc.Key(r.table.ID)}
-	r.oldLeader = true
-	for i := range 30 {
-		if i == 8 {
-			r.oldLeader = false
-			r.elect(r.processes[0])
-		}
-		r.onlyGiven = rng.IntN(3) == 0
-		r.insertRandom(old.name, old.advance, rng)
-		if rng.IntN(3) == 0 {
-			if err := old.restart(context.Background()); err != nil {
-				return err
-			}
-		}
-		r.sleep(time.Duration(rng.IntN(100)) * time.Millisecond)
-	}
-	r.onlyGiven = false
-	return r.exclusively(func() error { // no request to a process of 0.7.0 outlasts the upgrade
-		r.finalized = true
-		return nil
-	})
-}
 
 // next returns the next value as all gateways show it, and checks that an insert gets it. No other statement may run.
 func (r *idRun) next() (uint64, error) {
@@ -276,10 +252,9 @@ func (r *idRun) untilSuccess(try func() error) {
 }
 
 // runIDScript runs a script with one store, in which process 0 leads and has generated some values.
-func runIDScript(t *testing.T, finalized bool, values int, script func(*idRun) error) {
+func runIDScript(t *testing.T, values int, script func(*idRun) error) {
 	runSeed(t, 1, func(w *raftsim.World) error {
 		return withIDs(w, size{machines: 1, joined: 1, replicas: 1}, func(r *idRun) error {
-			r.finalized = finalized
 			r.elect(r.processes[0])
 			for range values / 100 {
 				if _, err := r.insert("insert", r.at(r.processes[0]), 0, 100); err != nil {
@@ -302,14 +277,14 @@ func (r *idRun) expectNext(least, most uint64) error {
 }
 
 func TestAutoIncrementCrashSkipsFewValues(t *testing.T) {
-	runIDScript(t, true, 5000, func(r *idRun) error {
+	runIDScript(t, 5000, func(r *idRun) error {
 		r.crash(0)
 		return r.expectNext(5002, 5001+autoinc.SpareMax)
 	})
 }
 
 func TestAutoIncrementCrashSkipsNoValuesOfIdleTable(t *testing.T) {
-	runIDScript(t, true, 500, func(r *idRun) error {
+	runIDScript(t, 500, func(r *idRun) error {
 		r.sleep(11 * time.Second)
 		r.crash(0)
 		return r.expectNext(501, 501)
@@ -319,7 +294,7 @@ func TestAutoIncrementCrashSkipsNoValuesOfIdleTable(t *testing.T) {
 // The leader pauses at each point of returning its spare values. Meanwhile, its successor is given one of them.
 func TestAutoIncrementFormerOwnerReturnsNothing(t *testing.T) {
 	for steps := range 8 {
-		runIDScript(t, true, 200, func(r *idRun) error {
+		runIDScript(t, 200, func(r *idRun) error {
 			former, ended := r.processes[0], false
 			former.pauseIn = 1 + steps
 			r.task(func() {
@@ -341,7 +316,7 @@ func TestAutoIncrementFormerOwnerReturnsNothing(t *testing.T) {
 
 // The leader pauses before it has stored a given value, which then becomes one of its successor's spare values.
 func TestAutoIncrementFormerOwnerAnswersNothing(t *testing.T) {
-	runIDScript(t, true, 200, func(r *idRun) (err error) {
+	runIDScript(t, 200, func(r *idRun) (err error) {
 		former, ended := r.processes[0], false
 		former.pauseIn = 1
 		r.task(func() {
@@ -357,20 +332,5 @@ func TestAutoIncrementFormerOwnerAnswersNothing(t *testing.T) {
 		former.paused = false
 		r.await("the given value", func() bool { return ended })
 		return errors.Join(err, r.expectNext(551, 551))
-	})
-}
-
-// A gateway of 0.7.0 is given one of the owner's spare values, and restores the counter when it stops.
-func TestAutoIncrementNoticesOldGateway(t *testing.T) {
-	runIDScript(t, false, 200, func(r *idRun) error {
-		old := &oldGateway{client: r.client("old gateway", nil, -1), key: autoinc.Key(r.table.ID)}
-		if _, err := r.insert("given", old.advance, 205, 0); err != nil {
-			return err
-		}
-		if err := old.restart(context.Background()); err != nil {
-			return err
-		}
-		r.finalized = true
-		return r.expectNext(206, 201+autoinc.SpareMax)
 	})
 }

@@ -13,18 +13,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/autoid"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/storage/autoinc"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // idCluster has processes that each run a gateway's autoid.Allocator and an autoinc.Service, on simulated stores. It models what
 // surrounds them: the election of the leader, and the messages to it.
 type idCluster struct {
 	*workload
-	table     *schema.Table
-	version   int64 // of the schema
-	finalized bool
-	lossy     bool // messages to the leader get lost, and so do its responses
-	oldLeader bool // the leader is of release 0.7.0
+	table   *schema.Table
+	version int64 // of the schema
+	lossy   bool  // messages to the leader get lost, and so do its responses
 
 	processes []*idProcess // the latest life of each
 	lives     []*idProcess
@@ -67,9 +64,6 @@ func (c *idCluster) askLeader(ctx context.Context, from *idProcess, message []by
 		if err := from.travel(ctx, raftsim.Name(ctx)+" asks"); err != nil {
 			return nil, err
 		}
-		if c.oldLeader {
-			return nil, autoinc.ErrNoOwner
-		}
 		if to != nil && !to.dead && !to.paused {
 			response, err := to.service.Serve(ctx, message)
 			if err := from.travel(ctx, raftsim.Name(ctx)+" is answered"); err != nil {
@@ -91,7 +85,7 @@ func (c *idCluster) elect(p *idProcess) {
 	term := c.term
 	c.leader = p
 	c.c.w.Note("%s leads in term %d", p.name, term)
-	p.service.BeginTerm(autoinc.Term{Valid: func() bool { return c.term == term }, Exclusive: func() bool { return c.finalized }})
+	p.service.BeginTerm(autoinc.Term{Valid: func() bool { return c.term == term }})
 }
 
 // step runs a part of a stop, and then waits for the task's turn.
@@ -179,45 +173,4 @@ func readCounter(ctx context.Context, get func(context.Context, []byte) ([]byte,
 		return 0, err
 	}
 	return autoinc.DecodeCounter(key, val)
-}
-
-// oldGateway models the AUTO_INCREMENT values of a gateway of release 0.7.0 in MySQL mode. It runs one request at a time.
-type oldGateway struct {
-	*client
-	key       []byte
-	next, end uint64
-}
-
-// advance skips the values below least, and returns the first of n.
-func (g *oldGateway) advance(ctx context.Context, least, n uint64) (uint64, error) {
-	const spare = 20
-	if n > 0 || least >= g.end {
-		next, end := g.next, g.end
-		err := updateCounter(ctx, g.client, g.key, func(stored uint64) (uint64, bool) {
-			if n > 0 && stored == end && next+n <= end {
-				return 0, false
-			}
-			next = max(stored, least)
-			end = next + n + spare
-			return end, true
-		})
-		if err != nil {
-			return 0, err
-		}
-		g.next, g.end = next, end
-	}
-	first := max(g.next, least)
-	g.next = first + n
-	return first, nil
-}
-
-// restart returns the spare values, which can restore the counter that the gateway has found.
-func (g *oldGateway) restart(ctx context.Context) error {
-	next, end := g.next, g.end
-	g.next, g.end = 0, 0
-	err := updateCounter(ctx, g.client, g.key, func(stored uint64) (uint64, bool) { return next, next < end && stored == end })
-	if errors.As(err, new(*kvclient.WriteConflictError)) {
-		return nil
-	}
-	return err
 }

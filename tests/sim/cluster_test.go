@@ -172,8 +172,7 @@ func (c *cluster) deps(m *raftsim.Machine) raftstore.Deps {
 	if c.columns != nil {
 		n.openColumns()
 	}
-	d := raftstore.Deps{Placement: n, Observer: n, Guard: txn.NewReplicaGuard(n.locks), Ingests: func() bool { return true }}
-	d.IngestsLocks = d.Ingests
+	d := raftstore.Deps{Placement: n, Observer: n, Guard: txn.NewReplicaGuard(n.locks)}
 	if c.gate != nil {
 		d.Gate = c.gate(c, m)
 	}
@@ -188,11 +187,10 @@ func (c *cluster) booted(m *raftsim.Machine) {
 	tasks := m.Tasks // of this life
 	options := txn.ManagerOptions{
 		Logger: quiet, DeltaValueMin: deltaValueMin, Resume: func(ctx context.Context) { tasks.Await(ctx, always) },
-		WritePrepared: always,
 	}
 	endpoint := coprocessor.NewEndpoint(store{n.m.Raft, n.m.Tasks}, n.locks, coprocessor.Options{})
 	if n.columns != nil {
-		endpoint, options.LongRecords = n.startColumns(), func() bool { return c.columns.longRecords }
+		endpoint = n.startColumns()
 		options.Defer, options.AfterLargeWrite = n.admitCommit, n.afterLargeWrite
 		options.LockMemory = c.columns.lockMemory
 	}

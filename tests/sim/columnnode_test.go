@@ -22,12 +22,11 @@ import (
 
 // columnSetup is shared by the columnar replicas of all stores.
 type columnSetup struct {
-	options     columnar.Options
-	longRecords bool
-	workers     int   // of replicas.Options
-	lockMemory  int64 // of txn.ManagerOptions
-	safePoint   uint64
-	totals      columnTotals
+	options    columnar.Options
+	workers    int   // of replicas.Options
+	lockMemory int64 // of txn.ManagerOptions
+	safePoint  uint64
+	totals     columnTotals
 }
 
 // columnTotals sum up the stores that have ended.

@@ -22,7 +22,7 @@ func TestColumns(t *testing.T) {
 
 func runColumns(t *testing.T, w *raftsim.World) error {
 	rng := w.Fork()
-	setup := &columnSetup{longRecords: rng.IntN(2) == 0, options: columnar.Options{
+	setup := &columnSetup{options: columnar.Options{
 		BlockRows: 8 << rng.IntN(3), SegmentBlocks: 3 + rng.IntN(6), DeltaMax: 8 << 10 << rng.IntN(7), CacheMax: 2 << 20,
 		DiskReserve: uint64(rng.IntN(2)) << 20,
 	}}

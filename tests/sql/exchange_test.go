@@ -70,10 +70,9 @@ func TestExchangedJoins(t *testing.T) {
 	t.Run("keys of all types", func(t *testing.T) { testExchangedKeys(t, conn) })
 	t.Run("groups", func(t *testing.T) { testExchangedGroups(t, conn) })
 	t.Run("windows, sorts and percentiles", func(t *testing.T) { testAnalyticalStages(t, conn) })
-	t.Run("GROUP_CONCAT", func(t *testing.T) { testExchangedConcat(t, c, conn) })
+	t.Run("GROUP_CONCAT", func(t *testing.T) { testExchangedConcat(t, conn) })
 	t.Run("own writes", func(t *testing.T) { testExchangeOwnWrites(t, conn) })
 	t.Run("stages", func(t *testing.T) { testExchangeStages(t, c, conn) })
-	t.Run("cluster version 0.3", func(t *testing.T) { testExchangeFeatures(t, c) })
 }
 
 // TestExchangeWithTLS checks that exchanges between stores work with mutual TLS.
@@ -227,21 +226,4 @@ func testExchangeOwnWrites(t *testing.T, conn *sql.Conn) {
 	require.Equal(t, own, answers(t, conn, atGateway, queries))
 	answers(t, conn, "ROLLBACK", nil)
 	require.Equal(t, before, answers(t, conn, exchanged, queries))
-}
-
-// testExchangeFeatures checks that stores get only the tasks that the cluster version allows. The gateway does the rest.
-func testExchangeFeatures(t *testing.T, c *testcluster.Cluster) {
-	db, _ := observedGatewayOf(c, placementOf03{c.Nodes.PD()}, "of 0.3")
-	conn := sqltest.Connect(t, db)
-	const join = "SELECT COUNT(*) FROM l JOIN r ON l.s = r.s"
-	awaitPlan(t, conn, "EXPLAIN ANALYZE "+join, `Join\S*\t\S+\t\d+\tcop\[scree\]\t\t.*stores:\{\d`)
-	for _, query := range []string{
-		"SELECT SUM(id * n) FROM (SELECT id, RANK() OVER (PARTITION BY s ORDER BY d) n FROM l) x",
-		"SELECT MAX(n) FROM (SELECT COUNT(*) n FROM l JOIN r ON l.s = r.s GROUP BY l.t) x",
-	} {
-		require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}), query)
-		plan := strings.Join(answers(t, conn, exchanged, []string{"EXPLAIN ANALYZE " + query})[0], "\n")
-		require.Contains(t, plan, "ExchangeSender")
-		require.NotContains(t, plan, "stores:{", query)
-	}
 }

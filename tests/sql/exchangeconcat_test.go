@@ -2,24 +2,13 @@ package sql
 
 import (
 	"database/sql"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/scree-db/scree/internal/feature"
-	"github.com/scree-db/scree/internal/net/pdclient"
-	"github.com/scree-db/scree/tests/lib/sqltest"
-	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
-// placementOf07 is the placement driver of a cluster that has not been finalized since release 0.7.0.
-type placementOf07 struct{ *pdclient.Client }
-
-func (placementOf07) Features() *feature.Gate { return feature.NewGate(7, nil) }
-
 // testExchangedConcat checks that the stores compute GROUP_CONCAT, and cut it, warn and fail as the gateway does.
-func testExchangedConcat(t *testing.T, c *testcluster.Cluster, conn *sql.Conn) {
+func testExchangedConcat(t *testing.T, conn *sql.Conn) {
 	const (
 		inStores = `HashAgg\S*\t\S+\t[1-9]\d*\tcop\[scree\]\t\t.*stores:\{\d.*group_concat`
 		byID     = "SELECT u, GROUP_CONCAT(s, '/', d ORDER BY id DESC SEPARATOR 'ä') FROM l GROUP BY u ORDER BY u"
@@ -50,10 +39,4 @@ func testExchangedConcat(t *testing.T, c *testcluster.Cluster, conn *sql.Conn) {
 	_, err := conn.ExecContext(t.Context(), "INSERT INTO lists "+byID)
 	require.ErrorContains(t, err, "1260")
 	answers(t, conn, "SET group_concat_max_len = DEFAULT", nil)
-
-	db, _ := observedGatewayOf(c, placementOf07{c.Nodes.PD()}, "of 0.7")
-	older := sqltest.Connect(t, db)
-	awaitPlan(t, older, "EXPLAIN ANALYZE SELECT MEDIAN(id) FROM l GROUP BY u", `stores:\{\d`)
-	compare(older, byID)
-	require.NotRegexp(t, inStores, strings.Join(answers(t, older, exchanged, []string{"EXPLAIN ANALYZE " + byID})[0], "\n"))
 }

@@ -16,8 +16,6 @@ import (
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/feature"
-	"github.com/scree-db/scree/internal/net/pdclient"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -104,17 +102,9 @@ func (s observedStore) RunSender(
 
 // observedGateway starts a gateway that reaches the stores over Arrow Flight, through a writeObserver.
 func observedGateway(c *testcluster.Cluster) (*sql.DB, *writeObserver) {
-	return observedGatewayOf(c, c.Nodes.Placement(), "observed")
-}
-
-type placementOf03 struct{ *pdclient.Client }
-
-func (placementOf03) Features() *feature.Gate { return feature.NewGate(3, nil) }
-
-func observedGatewayOf(c *testcluster.Cluster, placement kvclient.Placement, id string) (*sql.DB, *writeObserver) {
 	stores := new(writeObserver)
-	db, _ := c.StartRemote(id, func(client *sqlgateway.ClientConfig) {
-		stores.Dialer, client.Dialer, client.Placement = client.Dialer, stores, placement
+	db, _ := c.StartRemote("observed", func(client *sqlgateway.ClientConfig) {
+		stores.Dialer, client.Dialer = client.Dialer, stores
 	})
 	return db, stores
 }
@@ -147,12 +137,6 @@ func TestOwnWritesPushdown(t *testing.T) {
 	t.Run("exchange", func(t *testing.T) {
 		compareOwnWrites(t, sqltest.Connect(t, db, exchanged), 3)
 		require.Positive(t, stores.sends.Load())
-	})
-	t.Run("cluster version 0.3", func(t *testing.T) {
-		db, stores := observedGatewayOf(c, placementOf03{c.Nodes.PD()}, "older")
-		compareOwnWrites(t, sqltest.Connect(t, db), 4)
-		compareOwnWrites(t, sqltest.Connect(t, db, exchanged), 5)
-		require.Zero(t, stores.requests.Load()+stores.sends.Load())
 	})
 	t.Run("interrupted and split", func(t *testing.T) {
 		const query = "SELECT id, k FROM o IGNORE INDEX (k) ORDER BY id"

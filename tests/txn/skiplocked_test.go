@@ -12,7 +12,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -111,25 +110,14 @@ func TestLockFreeGroups(t *testing.T) {
 	require.NoError(t, other.Lock(ctx, keys(unused...), kvclient.NoWait))
 }
 
-type placementOf04 struct{ kvclient.Placement }
-
-func (placementOf04) Features() *feature.Gate { return feature.NewGate(4, nil) }
-
-// LockFree locks exactly the first free keys, in any order over several regions, also at cluster version 0.4, whose stores
-// do not know its request.
+// LockFree locks exactly the first free keys, in any order over several regions.
 func TestLockFreeAgainstModel(t *testing.T) {
 	t.Parallel()
 	ctx, r := t.Context(), rand.New(rand.NewPCG(1, 2))
-	client, proxy := connectThroughProxy(t)
-	older := kvclient.New(placementOf04{proxy.placement}, proxy, kvclient.Options{Logger: slog.New(slog.DiscardHandler)})
-	t.Cleanup(func() { require.NoError(t, older.Close()) })
+	client, _ := connectThroughProxy(t)
 	regionsOfTen(t, client)
 	for round := range 60 {
-		locker := client
-		if round%4 == 0 {
-			locker = older
-		}
-		txn, other := beginPessimistic(t, locker), beginPessimistic(t, client)
+		txn, other := beginPessimistic(t, client), beginPessimistic(t, client)
 		lock, shares, n, regions := txn.LockFree, round%3 == 0, 1+r.IntN(8), 1+r.IntN(3)
 		if shares {
 			lock = txn.LockFreeShared
@@ -160,12 +148,8 @@ func TestLockFreeAgainstModel(t *testing.T) {
 				unheld = append(unheld, key)
 			}
 		}
-		before := proxy.requests
 		locked, err := lock(ctx, keys(list...), n)
 		require.NoError(t, err)
-		if locker == older {
-			require.Equal(t, before, proxy.requests)
-		}
 		require.Equal(t, want, locked, "round %d", round)
 		require.Equal(t, unheld, lockFree(t, beginPessimistic(t, client), len(list), list...), "round %d", round)
 		require.NoError(t, txn.Commit(ctx), "the primary lock is one that was granted")

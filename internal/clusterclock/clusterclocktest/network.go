@@ -37,8 +37,8 @@ func (m *Machine) Source() clusterclock.Source {
 
 // Network connects processes. Its exported fields must be set before the first one starts.
 type Network struct {
-	// Members are the addresses of the placement drivers. Those in Old behave as release 0.7 does.
-	Members, Old []string
+	// Members are the addresses of the placement drivers.
+	Members []string
 	// Delay, if not nil, returns the time that a request or a response takes. It is called concurrently.
 	Delay func() time.Duration
 
@@ -69,9 +69,7 @@ func (n *Network) Start(t testing.TB, addr string, skew time.Duration) *Process 
 		var ctx context.Context
 		ctx, cancel = context.WithCancel(context.Background())
 		n.processes.Store(addr, p)
-		if !slices.Contains(n.Old, addr) {
-			running.Go(func() { p.Run(ctx, clusterclock.Network{Client: &http.Client{Transport: n}, Scheme: "http"}) })
-		}
+		running.Go(func() { p.Run(ctx, clusterclock.Network{Client: &http.Client{Transport: n}, Scheme: "http"}) })
 	}
 	p.Stop = func() {
 		n.processes.CompareAndDelete(addr, p)
@@ -93,13 +91,7 @@ func (n *Network) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, errors.New("connection refused")
 	}
 	p, w := found.(*Process), httptest.NewRecorder()
-	if slices.Contains(n.Old, req.URL.Host) {
-		wall, _ := p.Source()()
-		w.Header().Set("Date", wall.UTC().Format(http.TimeFormat))
-		http.NotFound(w, req)
-	} else {
-		p.ServeHTTP(w, req)
-	}
+	p.ServeHTTP(w, req)
 	if err := n.travel(req.Context()); err != nil {
 		return nil, err
 	}

@@ -1,5 +1,5 @@
 // Package checkrpc defines the gRPC service with which the replicas of a region are compared. TiKV's protocols have no messages for
-// that, so requests and responses are JSON inside a google.protobuf.BytesValue. Stores of earlier releases answer Unimplemented.
+// that, so requests and responses are JSON inside a google.protobuf.BytesValue.
 package checkrpc
 
 import (
@@ -151,12 +151,4 @@ func call[Response any](ctx context.Context, conn grpc.ClientConnInterface, name
 		return nil, err
 	}
 	return resp, json.Unmarshal(out.Value, resp)
-}
-
-// Explain returns the text of an error of the service for an operator.
-func Explain(err error) string {
-	if status.Code(err) == codes.Unimplemented {
-		return "the store runs an earlier release"
-	}
-	return status.Convert(err).Message()
 }

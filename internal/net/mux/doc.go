@@ -7,7 +7,7 @@
 //
 // The transport is optional. It uses the gRPC port and the same certificates, starts with an HTTP/1.1 upgrade request, and is open
 // to the cluster's own processes only. A Client connects in the background and over direct links only. While it has no connection,
-// as with a peer of an earlier release or a broken link, callers use gRPC.
+// as with a broken link, callers use gRPC.
 //
 // # Protocol
 //

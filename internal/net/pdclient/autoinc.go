@@ -9,7 +9,6 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/overload"
 )
 
@@ -24,8 +23,7 @@ const (
 // autoIncrementPatience equals the time that a statement waits for a timestamp.
 const autoIncrementPatience = 20 * time.Second
 
-// AutoIncrement sends a message to the leader, and repeats it while none is reachable. Each attempt may take effect. It fails with
-// ErrOldRelease if the leader lacks the method.
+// AutoIncrement sends a message to the leader, and repeats it while none is reachable. Each attempt may take effect.
 func (c *Client) AutoIncrement(ctx context.Context, message []byte) ([]byte, error) {
 	request, response := wrapperspb.Bytes(message), new(wrapperspb.BytesValue)
 	_, err := withLeader(ctx, c, overload.Stretch(autoIncrementPatience), func() (any, error) {
@@ -36,13 +34,10 @@ func (c *Client) AutoIncrement(ctx context.Context, message []byte) ([]byte, err
 		if err != nil {
 			return nil, errors.Join(errUnavailable, err)
 		}
-		switch err = conn.Invoke(ctx, AutoIncrementMethod, request, response); {
-		case status.Code(err) != codes.Unimplemented:
-			return nil, err
-		case c.features.Active(feature.AutoIncrementOwner): // a node that has stopped its placement driver
-			return nil, errors.Join(errUnavailable, err)
+		if err = conn.Invoke(ctx, AutoIncrementMethod, request, response); status.Code(err) == codes.Unimplemented {
+			return nil, errors.Join(errUnavailable, err) // a node that has stopped its placement driver
 		}
-		return nil, ErrOldRelease
+		return nil, err
 	})
 	return response.Value, err
 }

@@ -43,33 +43,34 @@ type Options struct {
 	Dial   channel.DialFunc    // opens direct connections to placement drivers and stores; nil: TCP
 	// Driver is the value of DriverHeader, if the process runs a placement driver.
 	Driver string
-	// Outdated, if not nil, is called whenever the client finds that the cluster needs a later release. It must not block.
+	// Outdated, if not nil, is called whenever the client finds that the cluster needs another release. It must not block.
 	Outdated func(error)
 }
 
 // Client is safe for concurrent use.
 type Client struct {
-	library   atomic.Pointer[library]
-	tls       *certificate.Mutual
-	router    *channel.Router
-	clusterID uint64
-	ts        func(ctx context.Context) (ts uint64, ok bool, err error) // nil: there is none in this process
-	dial      []grpc.DialOption
-	driver    string
-	features  *feature.Gate
-	outdated  func(error)
-	http      *http.Client
-	log       *slog.Logger
-	latest    atomic.Uint64 // the greatest timestamp returned
-	opened    time.Time
-	origin    atomic.Int64 // the placement driver's clock at opened, in milliseconds, as derived from latest
-	batcher   coalesce.Group[uint64]
-	etcds     etcdClients
-	shared    sharedEtcd
-	slow      slowMembers
-	running   context.Context // done when the client is closed
-	end       context.CancelFunc
-	wg        sync.WaitGroup
+	library    atomic.Pointer[library]
+	tls        *certificate.Mutual
+	router     *channel.Router
+	clusterID  uint64
+	ts         func(ctx context.Context) (ts uint64, ok bool, err error) // nil: there is none in this process
+	dial       []grpc.DialOption
+	driver     string
+	features   *feature.Gate
+	outdated   func(error)
+	belowFloor atomic.Bool // see checkFloor
+	http       *http.Client
+	log        *slog.Logger
+	latest     atomic.Uint64 // the greatest timestamp returned
+	opened     time.Time
+	origin     atomic.Int64 // the placement driver's clock at opened, in milliseconds, as derived from latest
+	batcher    coalesce.Group[uint64]
+	etcds      etcdClients
+	shared     sharedEtcd
+	slow       slowMembers
+	running    context.Context // done when the client is closed
+	end        context.CancelFunc
+	wg         sync.WaitGroup
 
 	mu     sync.Mutex
 	conn   *grpc.ClientConn // to the leader at url
@@ -102,7 +103,9 @@ func Connect(ctx context.Context, addrs []string, o Options) (*Client, error) {
 	links.SetCluster(c.clusterID)
 	c.running, c.end = context.WithCancel(context.Background())
 	c.batcher.Request, c.batcher.Lifetime = c.requestTimestamps, c.running
-	c.awaitVersion(ctx)
+	if err := c.awaitVersion(ctx); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
 	c.wg.Go(func() { c.followMembers(c.running) })
 	c.wg.Go(func() { c.followStores(c.running) })
 	return c, nil

@@ -52,7 +52,7 @@ type NodeInfo struct {
 	Driver string `json:"placement_driver,omitempty"`
 }
 
-// Nodes lists the nodes by store ID, including removed ones. Nodes of release 0.5 are missing.
+// Nodes lists the nodes by store ID, including removed ones.
 func (c *Client) Nodes(ctx context.Context) (list []NodeInfo, err error) {
 	err = c.exchange(ctx, http.MethodGet, "nodes", nil, nil, &list)
 	return list, err

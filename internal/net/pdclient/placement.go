@@ -19,7 +19,7 @@ func (c *Client) SetPlacement(ctx context.Context, version int64, groups []*pdht
 	return c.update(ctx, http.MethodPost, placementRules, url.Values{"version": {strconv.FormatInt(version, 10)}}, groups)
 }
 
-// Placement returns the placement rules. It fails with placement drivers of older releases.
+// Placement returns the placement rules.
 func (c *Client) Placement(ctx context.Context) (groups []*pdhttp.GroupBundle, err error) {
 	err = c.getJSON(ctx, placementRules, nil, &groups)
 	return groups, err

@@ -29,7 +29,6 @@ func (c *Client) Voters(ctx context.Context) ([]string, error) {
 }
 
 // MissingReplicas returns the number of regions that need a voter on a store before they tolerate the failure of another one.
-// A leader before release 0.6.0 cannot count them, which is ErrOldRelease.
 func (c *Client) MissingReplicas(ctx context.Context, store uint64) (int, error) {
 	path := pdhttp.StoreByID(store) + "/missing-replicas"
 	resp, err := c.request(ctx, http.MethodGet, path, nil, nil)
@@ -37,9 +36,6 @@ func (c *Client) MissingReplicas(ctx context.Context, store uint64) (int, error)
 		return 0, err
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusNotFound {
-		return 0, ErrOldRelease
-	}
 	if err := responseError(resp, path); err != nil {
 		return 0, err
 	}

@@ -64,7 +64,7 @@ func (c *Client) Schedulers(ctx context.Context) ([]Scheduler, error) {
 			var config struct {
 				Ranges map[uint64]any `json:"store-id-ranges"`
 			}
-			if err := c.exchangeNamed(ctx, http.MethodGet, "scheduler-config/"+name+"/list", nil, &config); err != nil {
+			if err := c.exchange(ctx, http.MethodGet, "scheduler-config/"+name+"/list", nil, nil, &config); err != nil {
 				return nil, err
 			}
 			s.Stores = slices.Sorted(maps.Keys(config.Ranges))
@@ -91,15 +91,15 @@ func (c *Client) PauseScheduler(ctx context.Context, name string, d time.Duratio
 	if d%time.Second > 0 {
 		seconds++
 	}
-	return c.exchangeNamed(ctx, http.MethodPost, path, map[string]int64{"delay": seconds}, nil)
+	return c.exchange(ctx, http.MethodPost, path, nil, map[string]int64{"delay": seconds}, nil)
 }
 
 // EvictLeaders starts to move all leaders off a store. The store receives none until AdmitLeaders is called.
 func (c *Client) EvictLeaders(ctx context.Context, store uint64) error {
-	return c.exchangeNamed(ctx, http.MethodPost, "schedulers", map[string]any{"name": EvictLeaderScheduler, "store_id": store}, nil)
+	return c.exchange(ctx, http.MethodPost, "schedulers", nil, map[string]any{"name": EvictLeaderScheduler, "store_id": store}, nil)
 }
 
 // AdmitLeaders undoes EvictLeaders.
 func (c *Client) AdmitLeaders(ctx context.Context, store uint64) error {
-	return c.exchangeNamed(ctx, http.MethodDelete, fmt.Sprintf("schedulers/%s-%d", EvictLeaderScheduler, store), nil, nil)
+	return c.exchange(ctx, http.MethodDelete, fmt.Sprintf("schedulers/%s-%d", EvictLeaderScheduler, store), nil, nil, nil)
 }

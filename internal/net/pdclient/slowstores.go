@@ -14,7 +14,7 @@ import (
 // placement driver with each list of stores. A node also learns of them from its own store, which is sooner, and works while the
 // leading placement driver is the slow one.
 
-// SlowStoresHeader is the gRPC metadata key under which a response to GetAllStores has SlowStores, as JSON. Release 0.6 omits it.
+// SlowStoresHeader is the gRPC metadata key under which a response to GetAllStores has SlowStores, as JSON.
 const SlowStoresHeader = "scree-slow-stores"
 
 // SlowStores is the placement driver's view of slow stores.

@@ -71,7 +71,7 @@ func (c *Client) GiveUpStores(ctx context.Context, ids []uint64) ([]pdhttp.Regio
 	return doc.Regions, err
 }
 
-// Rescue is the state of the latest unsafe recovery. Placement drivers of earlier releases report only Done and Missing.
+// Rescue is the state of the latest unsafe recovery.
 type Rescue struct {
 	Done bool `json:"done"`
 	// Missing lists the unavailable stores that may hold replicas of the affected regions.
@@ -101,9 +101,6 @@ func (c *Client) RemovalObstacle(ctx context.Context, store uint64) (string, err
 		return "", err
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode == http.StatusNotFound { // an earlier release
-		return "", nil
-	}
 	if err := responseError(resp, path); err != nil {
 		return "", err
 	}

@@ -1,7 +1,9 @@
 package pdclient
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -18,18 +20,28 @@ func (c *Client) Features() *feature.Gate { return c.features }
 // firstVersionWait bounds the wait of Connect for the cluster version. Some clients have to work without a leader.
 const firstVersionWait = 2 * time.Second
 
-// awaitVersion makes one attempt to learn the cluster version. After a failure, no feature is active until a poll succeeds.
-func (c *Client) awaitVersion(ctx context.Context) {
+// awaitVersion makes one attempt to learn the cluster version. It fails only for one below the floor. After another failure, no
+// feature is active until a poll succeeds.
+func (c *Client) awaitVersion(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, firstVersionWait)
 	defer cancel()
 	if _, err := c.lib().GetAllStores(ctx); err != nil {
 		c.log.Debug("cannot read the cluster version; retrying", "err", err)
 	}
+	return c.checkFloor()
+}
+
+// checkFloor fails once a leader has had a cluster version below the floor.
+func (c *Client) checkFloor() error {
+	if c.belowFloor.Load() {
+		return fmt.Errorf("the placement driver that leads has an older cluster version: %w", feature.ErrBelowFloor)
+	}
+	return nil
 }
 
 func (c *Client) refreshVersion(ctx context.Context) error {
 	_, err := c.Stores(ctx)
-	return err
+	return cmp.Or(c.checkFloor(), err)
 }
 
 // readVersion is an interceptor that takes the cluster version and the slow stores from the responses to GetAllStores.
@@ -45,15 +57,17 @@ func (c *Client) readVersion(
 		return err
 	}
 	var v feature.Version
-	if values := header.Get(feature.Header); len(values) > 0 {
+	values := header.Get(feature.Header)
+	if len(values) > 0 {
 		if err := v.UnmarshalText([]byte(values[0])); err != nil {
 			return err
 		}
-	} else if c.features.Version() == 0 { // the leader runs 0.5.0 or earlier; later lists have the upgraded stores
-		v = feature.Implicit(resp.Stores)
+	}
+	if len(values) == 0 || v != 0 && v < feature.Floor { // 0.5.0 sends no version, and a new cluster has none
+		c.belowFloor.Store(true)
 	}
 	c.features.Advance(v)
-	if err := v.CheckSupported("the cluster"); err != nil && c.outdated != nil {
+	if err := cmp.Or(c.checkFloor(), v.CheckSupported("the cluster")); err != nil && c.outdated != nil {
 		c.outdated(err)
 	}
 	return c.readSlowStores(header, resp.Stores)

@@ -14,7 +14,7 @@
 //
 // Stores also check each other, for a placement driver that has lost their stamps: see Witness.
 //
-// Claims travel as gRPC metadata, which earlier releases neither send nor read.
+// Claims travel as gRPC metadata.
 package claim
 
 import (

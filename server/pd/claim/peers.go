@@ -53,7 +53,7 @@ func (p Peers) Reply(ctx context.Context) error {
 	return grpc.SetHeader(ctx, metadata.Pairs(peersKey, string(text)))
 }
 
-// PeersFromHeader returns what Reply has sent. It is empty for a placement driver of an earlier release.
+// PeersFromHeader returns what Reply has sent.
 func PeersFromHeader(header metadata.MD) (p Peers, err error) {
 	for _, text := range header.Get(peersKey) {
 		if err := json.Unmarshal([]byte(text), &p); err != nil {

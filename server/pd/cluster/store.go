@@ -6,8 +6,6 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
-
-	"github.com/scree-db/scree/internal/feature"
 )
 
 // Store is the last reported state of a store.
@@ -94,8 +92,6 @@ type View struct {
 	Loads *Loads
 	// Affinities holds the regions that one node uses. It may be nil. Unlike the rest, a scheduler may drop an entry.
 	Affinities *Affinities
-	// Features reports which operators the stores support.
-	Features *feature.Gate
 }
 
 // DownTooLong reports whether the store has sent no heartbeat for longer than MaxStoreDownTime.

@@ -63,7 +63,7 @@ func TestPermanentLearnersFollowRules(t *testing.T) {
 
 		leaving := m.stores[7+m.rng.Uint64N(2)]
 		leaving.meta = &metapb.Store{
-			Id: leaving.meta.Id, Version: m.version, State: metapb.StoreState_Offline, Labels: leaving.meta.Labels,
+			Id: leaving.meta.Id, State: metapb.StoreState_Offline, Labels: leaving.meta.Labels,
 		}
 		for range m.rng.IntN(20) {
 			m.round()

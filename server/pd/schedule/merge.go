@@ -6,7 +6,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
@@ -88,7 +87,7 @@ func (p planner) mayMerge(r *cluster.Region) bool {
 			return false
 		}
 	}
-	return p.Features.Active(feature.RegionMerges) && p.largeTableOf(r) == nil
+	return p.largeTableOf(r) == nil
 }
 
 func onSameStores(a, b *metapb.Region) bool {

@@ -7,7 +7,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/cluster"
 )
 
@@ -51,7 +50,7 @@ func (p planner) checkReplicas(r *cluster.Region) (op *operator, stable bool) {
 }
 
 // checkLearner promotes a learner once it has caught up. If replaces is set, the learner replaces a voter in one step by joint
-// consensus. If the stores do not support that, a lost voter is removed first: with both in the configuration, a quorum would need
+// consensus. Otherwise a lost voter is removed first: with both in the configuration, a quorum would need
 // every other replica.
 func (p planner) checkLearner(r *cluster.Region, learner *metapb.Peer, replaces bool) *operator {
 	s := p.Stores[learner.StoreId]
@@ -61,7 +60,7 @@ func (p planner) checkLearner(r *cluster.Region, learner *metapb.Peer, replaces 
 	case r.IsPending(learner.Id):
 		return nil // still catching up
 	}
-	if replaces && p.Features.Active(feature.JointConsensus) {
+	if replaces {
 		return p.replacePeer(r, learner, p.chooseSurplus(r))
 	}
 	for _, m := range r.Meta.Peers {

@@ -14,7 +14,6 @@ import (
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/server/pd/cluster"
 	"github.com/scree-db/scree/server/pd/schedule"
 )
@@ -45,7 +44,6 @@ type model struct {
 	places        cluster.Places
 	loads         *cluster.Loads
 	affinities    *cluster.Affinities
-	version       string
 	changed       func(r *cluster.Region) // if not nil, called after each membership change
 }
 
@@ -61,7 +59,7 @@ func newModel(t *testing.T, seed uint64) *model {
 	return &model{
 		T: t, rng: rand.New(rand.NewPCG(seed, 1)), now: time.Unix(1_700_000_000, 0), stores: map[uint64]*modelStore{},
 		actual: map[uint64]*cluster.Region{}, regions: cluster.NewRegions(), catchUpRounds: map[uint64]int{}, nextID: 1 << 20,
-		s: schedule.New(config(-1)), version: []string{"8.5.2", "8.5.3"}[seed%2], // 8.5.3 supports joint consensus
+		s: schedule.New(config(-1)),
 	}
 }
 
@@ -75,7 +73,7 @@ func config(merges int) schedule.Config {
 func (m *model) id() uint64 { m.nextID++; return m.nextID }
 
 func (m *model) join(id, capacity uint64) {
-	m.stores[id] = &modelStore{meta: &metapb.Store{Id: id, Version: m.version}, capacity: capacity, lastHeartbeat: m.now}
+	m.stores[id] = &modelStore{meta: &metapb.Store{Id: id}, capacity: capacity, lastHeartbeat: m.now}
 }
 
 // fill creates n regions on stores 1 to 3, with their leaders on store 1.
@@ -98,8 +96,7 @@ func (m *model) fill(n int, size func() uint64) {
 
 func (m *model) view() *cluster.View {
 	v := &cluster.View{Now: m.now, Stores: map[uint64]*cluster.Store{}, Regions: m.regions, MaxStoreDownTime: 30 * time.Minute,
-		LocationLabels: []string{"zone", "host"}, Places: m.places, Loads: m.loads, Affinities: m.affinities,
-		Features: feature.NewGate(feature.OfTiKV(m.version), nil)}
+		LocationLabels: []string{"zone", "host"}, Places: m.places, Loads: m.loads, Affinities: m.affinities}
 	for id, s := range m.stores {
 		if !s.dead {
 			s.lastHeartbeat = m.now
@@ -256,7 +253,6 @@ func (m *model) split(old *cluster.Region, keys [][]byte) {
 // swap replaces a voter with a learner by joint consensus.
 func (m *model) swap(r *cluster.Region, in, out *metapb.Peer) {
 	m.Helper()
-	require.Equal(m, "8.5.3", m.version)
 	require.Equal(m, metapb.PeerRole_Learner, r.PeerOn(in.StoreId).GetRole())
 	require.False(m, r.IsPending(in.Id))
 	require.NotEqual(m, r.Leader.Id, out.Id, "a leader is removed")
@@ -362,7 +358,7 @@ func TestRebalancesWhenStoresJoinAndLeave(t *testing.T) {
 		require.LessOrEqual(m, float64(m.added), 2.5*need+5, "moves")
 
 		leaving, dead := m.stores[1+m.rng.Uint64N(uint64(stores))], m.stores[1+m.rng.Uint64N(uint64(stores))]
-		leaving.meta = &metapb.Store{Id: leaving.meta.Id, Version: m.version, State: metapb.StoreState_Offline}
+		leaving.meta = &metapb.Store{Id: leaving.meta.Id, State: metapb.StoreState_Offline}
 		m.runUntilStable(3000)
 		m.requireFullyReplicated()
 		require.Zero(m, m.regions.Held(leaving.meta.Id).Count)
@@ -391,7 +387,7 @@ func TestMovesEndWhenAnotherReplicaLeaves(t *testing.T) {
 		}
 		m.fill(12, func() uint64 { return mebibyte })
 		m.round()
-		m.stores[3].meta = &metapb.Store{Id: 3, Version: m.version, State: metapb.StoreState_Offline}
+		m.stores[3].meta = &metapb.Store{Id: 3, State: metapb.StoreState_Offline}
 		m.runUntilStable(3000)
 		m.requireFullyReplicated()
 		require.Zero(m, m.regions.Held(3).Count)

@@ -46,25 +46,22 @@ func TestPausedSchedulersResumeByThemselves(t *testing.T) {
 }
 
 func TestPauseCompletesRunningMoves(t *testing.T) {
-	for _, version := range []string{"8.5.2", "8.5.3"} {
-		m := newModel(t, 1)
-		m.version = version
-		for id := range uint64(4) {
-			m.join(id+1, 1000*gibibyte)
-		}
-		m.fill(40, func() uint64 { return 200 * mebibyte })
-		for i := 0; m.added == 0; i++ {
-			require.Less(t, i, 100, "no move starts")
-			m.round()
-		}
-		m.pause(time.Hour, append(schedule.Steering{}.Schedulers(), schedule.Checkers()...)...)
-		m.rounds(100)
-		require.Positive(t, m.regions.Held(4).Count)
-		require.Empty(t, m.s.Running(m.view()))
-		for _, r := range m.actual {
-			require.Len(t, r.Meta.Peers, replicas)
-			require.Equal(t, replicas, m.healthy(r))
-		}
+	m := newModel(t, 1)
+	for id := range uint64(4) {
+		m.join(id+1, 1000*gibibyte)
+	}
+	m.fill(40, func() uint64 { return 200 * mebibyte })
+	for i := 0; m.added == 0; i++ {
+		require.Less(t, i, 100, "no move starts")
+		m.round()
+	}
+	m.pause(time.Hour, append(schedule.Steering{}.Schedulers(), schedule.Checkers()...)...)
+	m.rounds(100)
+	require.Positive(t, m.regions.Held(4).Count)
+	require.Empty(t, m.s.Running(m.view()))
+	for _, r := range m.actual {
+		require.Len(t, r.Meta.Peers, replicas)
+		require.Equal(t, replicas, m.healthy(r))
 	}
 }
 

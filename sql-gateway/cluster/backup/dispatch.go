@@ -18,7 +18,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/storage/backuptask"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -159,10 +158,6 @@ func (d *dispatcher) findStores(ctx context.Context) ([]*remoteStore, error) {
 	metas, err := d.Cluster.PD.Stores(ctx)
 	if err != nil {
 		return nil, err
-	}
-	if f := feature.BackupTasks; !d.Cluster.PD.Features().Active(f) { // the list of stores has brought the cluster version
-		d.addNote("cluster version %s is required for %s", f.Version(), f)
-		return nil, nil
 	}
 	metas = slices.DeleteFunc(metas, func(s *metapb.Store) bool {
 		return s.State != metapb.StoreState_Up || d.Cluster.PD.IsSlowStore(s.Id)

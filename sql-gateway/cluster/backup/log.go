@@ -17,7 +17,6 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -267,19 +266,11 @@ func (l *logWriter) takeBaseBackup(ctx context.Context) error {
 	return nil
 }
 
-// ownDir makes the name of a directory unique to this writer, because a copy of the cluster can have the same timestamps.
-func (l *logWriter) ownDir(dir string) string {
-	if !l.c.Features().Active(feature.BackupTimelines) {
-		return dir
-	}
-	return l.timeline.inDir(dir)
-}
-
 // takeFullBackup writes a full backup at m.TS to a new directory. It may run concurrently with the log.
 func (l *logWriter) takeFullBackup(ctx context.Context, m Manifest) (*Manifest, error) {
 	m.ClusterID, m.Release = l.ClusterID, l.Release
 	return l.writeFull(ctx, Options{
-		To: objectstore.Below(l.To, l.ownDir(fullDir(m.TS))), SafePoints: l.SafePoints, Origin: l.Origin, Keyspaces: l.Keyspaces,
+		To: objectstore.Below(l.To, l.timeline.inDir(fullDir(m.TS))), SafePoints: l.SafePoints, Origin: l.Origin, Keyspaces: l.Keyspaces,
 		Dispatch: l.Dispatch, Progress: l.Progress, Logger: l.Logger, Manifest: m,
 	})
 }
@@ -346,12 +337,8 @@ func (l *logWriter) newSegmentBuilder(ctx context.Context) (_ *segmentBuilder, e
 	if w.head.ClusterVersion, err = clusterVersion(ctx, l.c); err != nil {
 		return nil, err
 	}
-	if hasTimelines(w.head.ClusterVersion) {
-		w.head.lineage = lineage{Timeline: l.timeline, Previous: l.segmentEnd.timeline}
-		w.head.Snapshots, err = l.guard.ledger.snapshotsIn(ctx, span{l.checkpoint, w.to})
-	} else if l.segmentEnd.timeline != "" {
-		err = fmt.Errorf("the log has timelines, but the cluster has version %s", w.head.ClusterVersion)
-	}
+	w.head.lineage = lineage{Timeline: l.timeline, Previous: l.segmentEnd.timeline}
+	w.head.Snapshots, err = l.guard.ledger.snapshotsIn(ctx, span{l.checkpoint, w.to})
 	w.changed = len(w.head.Snapshots) > 0 || !maps.Equal(w.head.Variables, l.variables)
 	return w, err
 }

@@ -35,7 +35,7 @@ type Manifest struct {
 	Release string    `json:"release"`
 	// ClusterVersion says which formats the pairs may have. Earlier releases did not record it.
 	ClusterVersion feature.Version `json:"cluster_version,omitempty"`
-	// provenance is zero in a partial backup, in a cluster without transactions, and before feature.BackupTimelines.
+	// provenance is zero in a partial backup, in a cluster without transactions, and before cluster version 0.7.
 	provenance
 	// Previous is set if a log starts or restarts with the backup. It is the end of the log's last segment, or zero.
 	Previous *position `json:"previous,omitempty"`

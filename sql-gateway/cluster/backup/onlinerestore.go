@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -63,9 +62,6 @@ func (o *clusterRestore) checkEmpty(ctx context.Context, s *Source) error {
 		return checkSameRestore(o.marker, s)
 	}
 	if err := catalog.CheckEmpty(ctx, catalog.FromClient(o.c)); err != nil {
-		return err
-	}
-	if err := o.c.Features().Require(ctx, feature.OnlineRestore); err != nil {
 		return err
 	}
 	now, err := o.c.TS(ctx)

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/internal/files/objectstore"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // rawManifestName is the object name of a rawCopy. It is stored with the copy's new files in a directory of the log.
@@ -107,7 +106,7 @@ func (l *logWriter) copyRawKeys(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	dir := l.ownDir(rawCopyDir(l.checkpoint))
+	dir := l.timeline.inDir(rawCopyDir(l.checkpoint))
 	w := &rawCopier{c: l.c, to: l.To, dir: dir, api: l.api, last: make(map[rawRange]RawFile), progress: l.Progress}
 	if l.raw != nil && l.raw.API == raw.API {
 		for _, f := range l.raw.Files {
@@ -122,10 +121,6 @@ func (l *logWriter) copyRawKeys(ctx context.Context) (err error) {
 		}
 	}()
 	raw.Files, err = w.copy(ctx)
-	if errors.Is(err, kvclient.ErrNoExport) {
-		l.Logger.Warn("the log backup does not include the raw keys of TiKV clients", "err", err)
-		return deleteUnfinished(ctx, objectstore.Below(l.To, dir))
-	}
 	if err != nil || w.written.Load() == 0 && l.raw != nil && len(raw.Files) == len(l.raw.Files) {
 		return err
 	}

@@ -55,7 +55,7 @@ func Restore(ctx context.Context, c *kvclient.Client, etcd *clientv3.Client, o R
 		return nil, err
 	}
 	if ok, err := c.CanIngest(ctx); !ok || err != nil {
-		return nil, errors.Join(errors.New("restore: some stores are unavailable or run an older release"), err)
+		return nil, errors.Join(errors.New("restore: some stores are unavailable"), err)
 	}
 	held, release, err := coordination.HoldRestore(ctx, etcd)
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -84,9 +83,6 @@ func (g *Gateway) dropSchedule(ctx context.Context, stmt *dialect.BackupSchedule
 
 // defineSchedule runs CREATE, for which old is nil, and ALTER.
 func (g *Gateway) defineSchedule(ctx context.Context, stmt *dialect.BackupScheduleStmt, old *Schedule, zone *time.Location) error {
-	if err := g.Client.Features().Require(ctx, feature.BackupSchedules); err != nil {
-		return err
-	}
 	now, err := g.Client.TS(ctx)
 	if err != nil {
 		return err

@@ -67,7 +67,7 @@ type chosenTable struct {
 // atomically with all its rows.
 func RestoreTables(ctx context.Context, c *kvclient.Client, o TablesOptions) (*RestoredTables, error) {
 	if ok, err := c.CanIngest(ctx); !ok || err != nil {
-		return nil, errors.Join(errors.New("some stores are unavailable or run an older release"), err)
+		return nil, errors.Join(errors.New("some stores are unavailable"), err)
 	}
 	contents, err := Inspect(ctx, o.From)
 	if err != nil {

@@ -104,7 +104,7 @@ func Write(ctx context.Context, c *kvclient.Client, o Options) (_ *Manifest, err
 // the base of a log.
 func (b *copier) record(ctx context.Context) error {
 	m := &b.o.Manifest
-	if m.Part || b.api == kvrpcpb.APIVersion_V1TTL || !hasTimelines(m.ClusterVersion) {
+	if m.Part || b.api == kvrpcpb.APIVersion_V1TTL {
 		m.Previous = nil
 		return nil
 	}
@@ -119,10 +119,6 @@ func (b *copier) record(ctx context.Context) error {
 	b.o.Logger.Warn("the backup can be restored only by itself, without a log", "err", err)
 	return nil
 }
-
-// hasTimelines reports whether a cluster writes format 2. Callers pass the result of clusterVersion, because a lagging feature gate
-// would let a link of format 1 follow one of format 2.
-func hasTimelines(v feature.Version) bool { return v >= feature.BackupTimelines.Version() }
 
 // clusterVersion returns a cluster version that covers the formats of everything that has been committed.
 func clusterVersion(ctx context.Context, c *kvclient.Client) (feature.Version, error) {
@@ -159,8 +155,7 @@ func (b *copier) copySnapshot(ctx context.Context) (err error) {
 	return nil
 }
 
-// copyRawKeys copies the keys of TiKV's raw API. It omits them, with a warning, if a store runs an earlier release that cannot
-// export them.
+// copyRawKeys copies the keys of TiKV's raw API.
 func (b *copier) copyRawKeys(ctx context.Context) error {
 	raw, err := newRawKeys(ctx, b.api, b.o.Keyspaces)
 	if err != nil {
@@ -168,10 +163,6 @@ func (b *copier) copyRawKeys(ctx context.Context) error {
 	}
 	w := &rawCopier{c: b.c, to: b.o.To, api: b.api, progress: b.totals.add}
 	raw.Files, err = w.copy(ctx)
-	if errors.Is(err, kvclient.ErrNoExport) {
-		b.o.Logger.Warn("the backup does not include the raw keys of TiKV clients", "err", err)
-		return nil
-	}
 	b.o.Manifest.Raw = raw
 	return err
 }

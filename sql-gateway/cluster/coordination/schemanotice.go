@@ -13,7 +13,7 @@ import (
 )
 
 // A gateway that changes the schema writes schemaNoticeKey, and the others watch it. A notice is only a hint: gateways also poll
-// the catalog, and those of release 0.4.0 and earlier do nothing else.
+// the catalog.
 
 // rewatchEvery bounds the life of a watch, which stays silent after the placement driver has returned to an older state.
 const rewatchEvery = time.Minute

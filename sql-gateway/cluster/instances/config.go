@@ -88,10 +88,10 @@ func (c *Client) SetConfig(ctx context.Context, change setting.Override) ([]Conf
 
 func (c *Config) checkApplied(change setting.Override) error {
 	switch {
-	case errors.Is(c.Err, ErrOldRelease), c.Err == nil && len(c.Items) == 0:
-		return fmt.Errorf("%w; it will after an upgrade", ErrOldRelease)
 	case c.Err != nil:
 		return fmt.Errorf("%w; it will once it runs and reaches the placement driver", c.Err)
+	case len(c.Items) == 0:
+		return errors.New("its release lacks the key; it will after an upgrade")
 	case c.Items[0].Problem != "":
 		return errors.New(c.Items[0].Problem)
 	case change.Value != nil && c.Items[0].Source != setting.FromOverride:

@@ -72,7 +72,8 @@ func (c *Client) List(ctx context.Context) ([]Instance, error) {
 	for _, s := range stores {
 		list = append(list, Instance{setting.Store, s.Store.Address, s.Store.StatusAddress})
 	}
-	gateways, gatewaysErr := c.gateways(ctx)
+	var gateways []coordination.Gateway
+	gatewaysErr := c.pd.GatewayRecords(ctx, &gateways)
 	for _, g := range gateways {
 		list = append(list, Instance{setting.Gateway, g.Addr, g.StatusAddr})
 	}
@@ -80,21 +81,6 @@ func (c *Client) List(ctx context.Context) ([]Instance, error) {
 	list = slices.Compact(list) // a replaced store shares its address with the new one
 	return list, errors.Join(membersErr, storesErr, gatewaysErr)
 }
-
-func (c *Client) gateways(ctx context.Context) (list []coordination.Gateway, err error) {
-	if err := c.pd.GatewayRecords(ctx, &list); !errors.Is(err, pdclient.ErrOldRelease) {
-		return list, err
-	}
-	etcd, err := c.pd.Etcd()
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, etcd.Close()) }()
-	return coordination.ListGateways(ctx, etcd)
-}
-
-// ErrOldRelease is returned for a route that an instance does not have.
-var ErrOldRelease = errors.New("its release does not support this")
 
 // ErrUnreachable is in the chain of the error if an instance sent no response.
 var ErrUnreachable = errors.New("no response")
@@ -134,8 +120,6 @@ func (c *Client) Fetch(ctx context.Context, in Instance, method, path string) ([
 		return nil, err
 	case len(body) > answerMax:
 		return nil, fmt.Errorf("the response exceeds %d bytes", answerMax)
-	case resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusMethodNotAllowed:
-		return nil, ErrOldRelease
 	case resp.StatusCode != http.StatusOK:
 		return nil, &StatusError{resp.StatusCode, fmt.Sprintf("%.1000s", strings.TrimSpace(string(body)))}
 	}

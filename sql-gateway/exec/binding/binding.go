@@ -15,7 +15,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
@@ -28,10 +27,9 @@ import (
 
 // Runner runs one statement about bindings.
 type Runner struct {
-	Catalog  *catalog.Catalog
-	Features *feature.Gate
-	History  *diagnosis.Cluster
-	Digests  *insight.Recorder
+	Catalog *catalog.Catalog
+	History *diagnosis.Cluster
+	Digests *insight.Recorder
 
 	Text, DB string
 	Mode     mysql.SQLMode
@@ -47,9 +45,6 @@ func errSessionScope() error { return sqlerr.NotSupported("SESSION bindings; wri
 func (r *Runner) Create(ctx context.Context, stmt *ast.CreateBindingStmt) error {
 	if !stmt.GlobalScope {
 		return errSessionScope()
-	}
-	if err := r.Features.Require(ctx, feature.PlanBindings); err != nil {
-		return err
 	}
 	source, find := "manual", r.planHinted
 	if stmt.HintedNode == nil {

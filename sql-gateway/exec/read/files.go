@@ -6,7 +6,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/exec/filetable"
 	"github.com/scree-db/scree/sql-gateway/files/filescan"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
@@ -62,7 +61,7 @@ func (r *Reader) planFiles(ctx context.Context, req *exec.ReadRequest) (*filetab
 // fileStores returns the stores that may read the files of req. The keys in a URL are sent only over private connections.
 func (r *Reader) fileStores(req *exec.ReadRequest) (ids []uint64) {
 	files := req.Table.Files
-	if !files.Remote || !r.Client.Features().Active(feature.FileScans) || r.ExchangeStores() == 0 {
+	if !files.Remote || r.ExchangeStores() == 0 {
 		return nil
 	}
 	stores := r.Client.ExchangeMembers(r.Context)

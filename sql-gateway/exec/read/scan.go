@@ -9,7 +9,6 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
@@ -110,7 +109,7 @@ func (r *Reader) sendBudget(req *exec.ReadRequest, o *overlay) int {
 
 // sendable returns budget, or 0 if the statement must not send writes.
 func (r *Reader) sendable(budget int) int {
-	if !r.enabled(optimization.OwnWritesPushdown) || !r.Client.Features().Active(feature.OwnWritesPushdown) {
+	if !r.enabled(optimization.OwnWritesPushdown) {
 		return 0
 	}
 	return budget

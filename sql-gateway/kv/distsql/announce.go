@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/tablekey"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -45,9 +44,6 @@ func AnnounceInUse(ctx context.Context, c *kvclient.Client, scan *tipb.TableScan
 
 // sendColumns starts a dag.RequestColumns for each region of a range.
 func sendColumns(ctx context.Context, c *kvclient.Client, plan *tipb.DAGRequest, kr kvclient.KeyRange, g *errgroup.Group) error {
-	if !c.Features().Active(feature.ColumnRequests) {
-		return nil // the first query builds the replicas
-	}
 	data, err := encodePlan(c, plan)
 	if err != nil {
 		return fmt.Errorf("encode DAG: %w", err)

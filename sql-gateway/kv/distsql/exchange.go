@@ -17,7 +17,6 @@ import (
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -55,8 +54,6 @@ type ExchangeOptions struct {
 	AllStores bool
 	// Rows is the estimated size of the largest input. A store has one task for each RowsPerTask of its part, within bounds.
 	Rows, RowsPerTask float64
-	// Needs lists the features that the plan uses beyond feature.RowExchange.
-	Needs []feature.Feature
 	// Enforced runs the exchange even if all rows are on one store, and partitions by range even if that leaves most stores idle.
 	Enforced bool
 	// Repeated says that an earlier Exchange of the query was interrupted. The leaders are then confirmed by a read at TS.
@@ -102,13 +99,8 @@ type taskStore struct {
 const maxTasksPerStore = 4
 
 // NewExchange chooses the stores of an MPP query. It returns ErrNoExchange unless at least two stores lead regions of the scans, or
-// Enforced is set, and all needed features are active. The caller closes the Exchange.
+// Enforced is set. The caller closes the Exchange.
 func NewExchange(ctx context.Context, c *kvclient.Client, opts ExchangeOptions) (*Exchange, error) {
-	for _, f := range opts.Needs {
-		if !c.Features().Active(f) {
-			return nil, fmt.Errorf("%w: cluster version %s is required for %s", ErrNoExchange, f.Version(), f)
-		}
-	}
 	leaders := map[uint64]bool{}
 	if opts.AllStores {
 		if opts.Repeated { // the list may have a dead store, which SelectFiles does without

@@ -91,7 +91,7 @@ func ReadJobs(ctx context.Context, store Store) (jobs []*Job, err error) {
 
 // withRules returns a context in which new expressions get the rules that all gateways can compute.
 func (c *Catalog) withRules(ctx context.Context) context.Context {
-	if c.features.Active(feature.CurrentRules) {
+	if c.Features().Active(feature.CurrentRules) {
 		return ctx
 	}
 	return schema.WithRules(ctx, schema.FrozenRules)

@@ -138,30 +138,7 @@ func (c *Cluster) read(ctx context.Context, in instances.Instance, q history.Que
 	if err != nil {
 		return nil, err
 	}
-	x, err := history.DecodeExtract(text)
-	if err == nil && q.Part == history.Summary && len(x.Frames) > 0 && x.Breakdowns == nil {
-		err = c.addBreakdowns(ctx, in, q, x)
-	}
-	return x, err
-}
-
-// addBreakdowns completes the summary of a process of release 0.6.0 from its rows.
-func (c *Cluster) addBreakdowns(ctx context.Context, in instances.Instance, q history.Query, x *history.Extract) error {
-	q.Begin = q.Before().Begin
-	for _, q.Part = range []history.Part{history.Samples, history.Statements, history.Metrics} { // idle windows have only metrics
-		rows, err := c.read(ctx, in, q)
-		if err != nil {
-			return err
-		}
-		for _, f := range rows.Frames {
-			x.Breakdowns = append(x.Breakdowns, history.NewBreakdown(f, rows.Shapes))
-		}
-		x.Problems = append(x.Problems, rows.Problems...)
-	}
-	if in.Type == setting.Gateway {
-		x.Problems = append(x.Problems, "release "+x.Process.Release+" records neither client hosts nor the data to compare plans")
-	}
-	return nil
+	return history.DecodeExtract(text)
 }
 
 // readLocal returns when ctx ends, even if the disk hangs.

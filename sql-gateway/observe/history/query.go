@@ -75,7 +75,7 @@ type Extract struct {
 	Total *Frame `json:"total,omitempty"`
 	// Baseline sums up the executions in the period and in the day before it, roughly. It reveals changes of plans.
 	Baseline []Statement `json:"baseline,omitempty"`
-	// Breakdowns cover the period and Period.Before. Release 0.6.0 sends none.
+	// Breakdowns cover the period and Period.Before.
 	Breakdowns []Breakdown `json:"breakdowns,omitempty"`
 	// Shapes replaces those of the frames.
 	Shapes map[string]Shape `json:"shapes,omitempty"`

@@ -6,15 +6,13 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/auth"
 	"github.com/pingcap/tidb/pkg/parser/format"
-
-	"github.com/scree-db/scree/internal/feature"
 )
 
 func init() {
 	extend(
 		statement("grant", parseAdminGrant),
-		statement("revoke", parseOptionalRevoke).needs(feature.OptionalRevokes),
-		statement("create user", parseCreateUser).needs(feature.StoredSyntax),
+		statement("revoke", parseOptionalRevoke),
+		statement("create user", parseCreateUser),
 		statement("alter user", parseAlterDefaultRole),
 	)
 }

@@ -5,12 +5,11 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-func init() { extend(statement("copy", parseCopy).needs(feature.Exports)) }
+func init() { extend(statement("copy", parseCopy)) }
 
 // CopyStmt is COPY ... TO, which writes the result of a query to files.
 type CopyStmt struct {

@@ -6,7 +6,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -34,14 +33,6 @@ type extension struct {
 	rewrite func(r *rewriter, i int)
 	// parse replaces rewrite for statements. It starts after the trigger, and returns nil if the statement is not its own.
 	parse func(s *source) ast.StmtNode
-	// feature is zero for the syntax of 0.5.0.
-	feature feature.Feature
-}
-
-// needs marks syntax that views and stored programs may use only once a feature is active.
-func (e extension) needs(f feature.Feature) extension {
-	e.feature = f
-	return e
 }
 
 var (
@@ -87,8 +78,8 @@ func init() {
 		clause("full outer join", (*rewriter).fullJoin),
 		clause("( select|with|values|table", (*rewriter).columnLists),
 		clause("select", (*rewriter).dual),
-		clause("for update|share", (*rewriter).enclosedLock).needs(feature.StoredSyntax),
-		clause("lock in share mode", (*rewriter).enclosedLock).needs(feature.StoredSyntax),
+		clause("for update|share", (*rewriter).enclosedLock),
+		clause("lock in share mode", (*rewriter).enclosedLock),
 		clause("into", (*rewriter).into),
 		clause("as", (*rewriter).rowAlias),
 		clause("with check option", (*rewriter).checkOption),
@@ -104,9 +95,9 @@ func init() {
 		tableClause("visible|invisible", (*rewriter).visibility),
 		tableClause("ascii|unicode", (*rewriter).charsetShorthand),
 		tableClause("uuid", (*rewriter).uuidType),
-		tableClause(geometryTypes, (*rewriter).geometryType).needs(feature.SpatialTypes),
-		tableClause("srid", (*rewriter).srid).needs(feature.SpatialTypes),
-		tableClause("spatial", (*rewriter).spatialIndex).needs(feature.SpatialTypes),
+		tableClause(geometryTypes, (*rewriter).geometryType),
+		tableClause("srid", (*rewriter).srid),
+		tableClause("spatial", (*rewriter).spatialIndex),
 		tableClause("unique", (*rewriter).conditionalUnique),
 		tableClause("foreign key", (*rewriter).foreignKeyName),
 		tableClause("table", (*rewriter).enclosedQuery),
@@ -114,7 +105,7 @@ func init() {
 		analyticalClause("(", (*rewriter).call),
 		analyticalClause("group by all", (*rewriter).groupByAll),
 		analyticalClause("generate_series (", (*rewriter).generateSeries),
-		analyticalClause(fileFunctions+" (", (*rewriter).fileTable).needs(feature.FileScans),
+		analyticalClause(fileFunctions+" (", (*rewriter).fileTable),
 		analyticalClause("qualify", (*rewriter).qualify),
 
 		synonym("begin work $", "BEGIN"),

@@ -1,7 +1,5 @@
 package dialect
 
-import "github.com/scree-db/scree/internal/feature"
-
 // match parenthesizes MATCH (...) AGAINST (...) beside an operator. The parser treats it as a predicate, which cannot be an
 // operand. It also adds the parentheses around the columns, which MySQL omits in the text of a view.
 //
@@ -25,8 +23,7 @@ func (r *rewriter) match(i int) {
 		return
 	}
 	before, after := r.Word(i-1), r.Word(end+1)
-	if infixOperators[after] || r.features.Active(feature.StoredSyntax) &&
-		(infixOperators[before] || otherOperators[before] || otherOperators[after]) {
+	if infixOperators[after] || infixOperators[before] || otherOperators[before] || otherOperators[after] {
 		r.set(i, end+1, "("+r.span(i, end+1)+")")
 	}
 }

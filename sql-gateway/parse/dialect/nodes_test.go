@@ -62,8 +62,8 @@ func TestInternalFormsDoNotLeave(t *testing.T) {
 		if err := findInternal(reflect.ValueOf(stmt), "", map[uintptr]bool{}); err != nil {
 			t.Errorf("%s: %v", text, err)
 		}
-		rewritten += rewrite(translateHints(text, 0).String(), 0, analytical, nil).String() +
-			rewrite(text, 0, clauses, nil).String()
+		rewritten += rewrite(translateHints(text, 0).String(), 0, analytical).String() +
+			rewrite(text, 0, clauses).String()
 	}
 	files, err := os.ReadDir(".")
 	require.NoError(t, err)
@@ -143,7 +143,7 @@ func TestPrintQuery(t *testing.T) {
 // The views of earlier releases are stored as the parser prints the internal forms.
 func TestShowQueryOfEarlierRelease(t *testing.T) {
 	for _, text := range extendedQueries {
-		internal := rewrite(rewrite(translateHints(text, 0).String(), 0, analytical, nil).String(), 0, clauses, nil).String()
+		internal := rewrite(rewrite(translateHints(text, 0).String(), 0, analytical).String(), 0, clauses).String()
 		stmt, err := parser.New().ParseOneStmt(internal, "", "")
 		require.NoError(t, err, internal)
 		var stored strings.Builder
@@ -160,5 +160,5 @@ func FuzzAnalytical(f *testing.F) {
 		f.Add(text)
 	}
 	f.Add("from generate_series() qualify f(distinct) within group (order by) filter (where) over x(ignore nulls) over")
-	f.Fuzz(func(t *testing.T, text string) { ShowQuery(rewrite(text, 0, analytical, nil).String()) })
+	f.Fuzz(func(t *testing.T, text string) { ShowQuery(rewrite(text, 0, analytical).String()) })
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/terror"
 	_ "github.com/pingcap/tidb/pkg/parser/test_driver" // literals and parameter markers of the parser
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -26,8 +25,6 @@ type Parser struct {
 	Mode mysql.SQLMode
 	// Charset and Collation are those of string literals without an introducer.
 	Charset, Collation string
-	// Features, if not nil, limits the syntax to that of the cluster version. That is for texts which other gateways have to read.
-	Features *feature.Gate
 	// Warnings are those of the last statement, for example about unknown hints.
 	Warnings []error
 
@@ -77,12 +74,6 @@ func (p *Parser) Parse(text string) (stmt ast.StmtNode, err error) {
 // ParseStored parses a definition of the catalog. That was printed from a syntax tree, so TiDB's parser cannot misread it.
 func ParseStored(text string) (ast.StmtNode, error) { return (&Parser{stored: true}).Parse(text) }
 
-// CheckStored returns the error of ParseStored in a release that has only the active features.
-func CheckStored(text string, features *feature.Gate) error {
-	_, err := (&Parser{stored: true, Features: features}).Parse(text)
-	return err
-}
-
 // parse parses text with the extensions of a level and those below it. Those of the level itself apply only if the lower levels
 // reject or would misread the text, so a valid statement that uses their words as names keeps its meaning.
 func (p *Parser) parse(text string, l level) (ast.StmtNode, error) {
@@ -114,7 +105,7 @@ func (p *Parser) parseExtended(text string, l level) (ast.StmtNode, error) {
 	if l == statements {
 		return p.parseStatement(text)
 	}
-	r := rewrite(text, p.Mode, l, p.Features)
+	r := rewrite(text, p.Mode, l)
 	if r.err != nil || len(r.edits) == 0 {
 		return nil, cmp.Or(r.err, errNoExtension)
 	}

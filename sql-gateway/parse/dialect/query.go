@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/format"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 )
 
@@ -57,10 +56,6 @@ func (r *rewriter) columnList(i, closing int) {
 	if !r.Match(i-1, "from|join|straight_join|using|,|(") {
 		return
 	}
-	limited := !r.features.Active(feature.StoredSyntax) // to the places and the reserved words that 0.5.0 knows
-	if limited && (r.Word(i+1) == "(" || !r.Match(i-1, "from|join|,")) {
-		return
-	}
 	alias := closing + 1
 	if r.Word(alias) == "as" {
 		alias++
@@ -69,7 +64,7 @@ func (r *rewriter) columnList(i, closing int) {
 	if columns, _ := r.nameList(alias + 1); !named || columns == nil {
 		return
 	}
-	if isReserved(r.Word(alias)) && (!limited || r.Match(alias, "on|where|using|join|left|right|inner|union")) {
+	if isReserved(r.Word(alias)) {
 		return
 	}
 	r.insert(i, " LATERAL ")

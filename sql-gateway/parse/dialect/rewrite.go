@@ -8,7 +8,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -79,8 +78,7 @@ func offsetAfter(original, read string) int {
 // rewriter collects edits to a tokenized text.
 type rewriter struct {
 	editedText
-	mode     mysql.SQLMode
-	features *feature.Gate // Parser.Features
+	mode mysql.SQLMode
 	syntax.Tokens
 	labels []edit                            // edits that column labels may contain although an outer edit has absorbed them
 	fixups []func(ast.StmtNode) ast.StmtNode // applied after parsing, to add what the rewritten text omits
@@ -98,9 +96,8 @@ const (
 )
 
 // rewrite applies the extensions of a level to text.
-func rewrite(text string, mode mysql.SQLMode, l level, features *feature.Gate) *rewriter {
+func rewrite(text string, mode mysql.SQLMode, l level) *rewriter {
 	r := newRewriter(text, mode)
-	r.features = features
 	type match struct{ token, row int }
 	var found []match
 	for i, t := range r.Tokens {
@@ -112,7 +109,7 @@ func rewrite(text string, mode mysql.SQLMode, l level, features *feature.Gate) *
 		}
 		for _, row := range byFirstWord[l][word] {
 			trigger := extensions[row].trigger
-			if _, rest, ok := strings.Cut(trigger, " "); ok && !r.Match(i+1, rest) || !features.Active(extensions[row].feature) {
+			if _, rest, ok := strings.Cut(trigger, " "); ok && !r.Match(i+1, rest) {
 				continue
 			}
 			if !strings.HasSuffix(trigger, " (") || r.ClosingParen(i+strings.Count(trigger, " ")) >= 0 {

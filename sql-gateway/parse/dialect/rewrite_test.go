@@ -213,7 +213,7 @@ func TestMisread(t *testing.T) {
 
 // rewriteClauses returns the rewritten text, or "" if nothing was rewritten.
 func rewriteClauses(text string, mode mysql.SQLMode) (out string, changed bool, err error) {
-	r := rewrite(text, mode, clauses, nil)
+	r := rewrite(text, mode, clauses)
 	if len(r.edits) == 0 {
 		return "", false, r.err
 	}

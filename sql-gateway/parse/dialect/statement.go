@@ -28,7 +28,7 @@ func (p *Parser) parseStatement(text string) (ast.StmtNode, error) {
 	}
 	for _, row := range rows {
 		e, s := extensions[row], &source{start, rewriter{editedText: editedText{text: text}, mode: p.Mode, Tokens: start.Parts}, p}
-		if !s.Match(0, e.trigger) || !p.Features.Active(e.feature) {
+		if !s.Match(0, e.trigger) {
 			continue
 		}
 		s.Pos = min(strings.Count(e.trigger, " ")+1, len(s.Parts))

@@ -3,14 +3,13 @@ package dialect
 import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
 func init() {
 	extend(
 		statement("start transaction", parseStartTransaction),
-		statement("lock table|tables", parseLockAliases).needs(feature.StoredSyntax),
+		statement("lock table|tables", parseLockAliases),
 	)
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -125,10 +124,6 @@ type bodyVars struct {
 
 func (v *bodyVars) SysVar(name string, global bool) (string, bool) {
 	return v.session.SysVar(name, global)
-}
-
-func (v *bodyVars) RequireSpatial(f feature.Feature) error {
-	return scalar.RequireSpatial(v.session, f)
 }
 
 func (v *bodyVars) UserVar(name string) (datum.Datum, *tipb.FieldType) {

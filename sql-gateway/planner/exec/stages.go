@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/kv/distsql"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -78,22 +77,14 @@ func (d *stageDriver) run(ctx context.Context, o *opener, p *physical.Reader) (e
 
 // describeStage adds to opts what stage p and its inputs need.
 func (o *opener) describeStage(p *physical.Reader, opts *distsql.ExchangeOptions) {
-	j, _ := p.StageStart().(*physical.Join)
-	if len(p.Joins()) > 0 || j != nil && len(j.Filters) > 0 || p.Exchanges()[0].Range != nil {
-		opts.Needs = append(opts.Needs, feature.ExchangeStages)
-	}
-	if p.IsAnalyticalStage() {
-		opts.Needs = append(opts.Needs, feature.ExchangeWindows)
-	}
 	for _, x := range p.Exchanges() {
 		opts.Rows = max(opts.Rows, x.Rows)
 		if x.Reader.Files() != nil {
-			opts.Needs, opts.AllStores = append(opts.Needs, feature.FileScans), true
+			opts.AllStores = true
 		} else if x.Reader.Exchanges() == nil {
 			ranges, _ := o.bindPath(x.Reader.Scan.Path).Ranges()
 			opts.Ranges = append(opts.Ranges, ranges)
 		} else {
-			opts.Needs = append(opts.Needs, feature.ExchangeStages)
 			o.describeStage(x.Reader, opts)
 		}
 	}

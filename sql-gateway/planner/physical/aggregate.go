@@ -34,25 +34,8 @@ func (pl *Planner) aggregation(n *logical.Aggregate) (Node, error) {
 	return pl.groupedAtOnce(n)
 }
 
-// Stores describes what the stores of the cluster support. The Vars of a statement may implement it.
-type Stores interface {
-	// StoresSupport reports whether all stores have a feature.
-	StoresSupport(feature.Feature) bool
-}
-
-func (pl *Planner) storesSupport(f feature.Feature) bool {
-	stores, ok := pl.Ctx.Vars.(Stores)
-	return ok && stores.StoresSupport(f)
-}
-
-// shape is n.Shape, except that a function cannot be split while a store of an earlier release lacks it.
-func (pl *Planner) shape(n *logical.Aggregate) (distinct, split bool) {
-	distinct, split = n.Shape()
-	if split && slices.ContainsFunc(n.Aggs, func(f *logical.AggFunc) bool { return agg.IsAnalytical(f.Tp) }) {
-		split = pl.storesSupport(feature.StoreFunctions)
-	}
-	return distinct, split
-}
+// Stores describes what the stores of the cluster support.
+type Stores interface{ StoresSupport(feature.Feature) bool }
 
 // groupedAtOnce plans a grouping by all keys of the rows that come.
 func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {
@@ -68,7 +51,7 @@ func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {
 	}
 	rows := pl.Estimate(n).Rows
 	if r := pushTarget(child); r != nil && pl.pushable(n.Keys) {
-		switch distinct, split := pl.shape(n); {
+		switch distinct, split := n.Shape(); {
 		case !distinct && split && pl.pushableAggs(n.Aggs) && pl.partsReduce(n, r, rows) &&
 			pl.Apply(optimization.AggregationPushdown):
 			return pl.splitAgg(n, r, rows), nil

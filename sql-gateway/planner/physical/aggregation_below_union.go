@@ -51,7 +51,7 @@ func (pl *Planner) aggregateBelowUnion(n *logical.Aggregate, child Node, rows fl
 // hold.
 func (pl *Planner) unionParts(n *logical.Aggregate, u *Union) []*unionPart {
 	of, united := n.Child.(*logical.Union)
-	if distinct, split := pl.shape(n); u == nil || !united || distinct || !split || !pl.pushable(n.Keys) || !pl.pushableAggs(n.Aggs) {
+	if distinct, split := n.Shape(); u == nil || !united || distinct || !split || !pl.pushable(n.Keys) || !pl.pushableAggs(n.Aggs) {
 		return nil
 	}
 	parts := make([]*unionPart, len(u.Parts))

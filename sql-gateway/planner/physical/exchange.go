@@ -1,8 +1,6 @@
 package physical
 
 import (
-	"github.com/pingcap/tipb/go-tipb"
-
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/planner/access"
@@ -56,25 +54,6 @@ func (p *Reader) Exchanges() []*Exchange {
 	default:
 		return []*Exchange{first.Inputs()[0].(*Exchange)}
 	}
-}
-
-// IsAnalyticalStage reports whether the tasks of the stage need feature.ExchangeWindows.
-func (p *Reader) IsAnalyticalStage() bool {
-	for op := p.Child; len(op.Inputs()) > 0; op = op.Inputs()[0] {
-		switch op := op.(type) {
-		case *Window:
-			return true
-		case *Sort:
-			if !op.TopN {
-				return true
-			}
-		case *Aggregate:
-			if op.Mode == tipb.AggFunctionMode_Partial2Mode || op.isHolistic() {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // StageStart returns the operator that reads the exchanges of the reader's pushed plan, or nil if it has none.

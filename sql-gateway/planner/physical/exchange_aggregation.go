@@ -8,7 +8,6 @@ import (
 
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/optimization"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -42,7 +41,7 @@ func (d *distributor) aggregate(p *Aggregate, want demand) (a alternatives) {
 		d.offerHolistic(&a, p, in, needs, attach)
 		return a
 	}
-	distinct, known := d.shape(n)
+	distinct, known := n.Shape()
 	if want.reader == nil && (!known || !d.pushable(exprs)) { // other functions depend on state that the stores do not receive
 		return a
 	}
@@ -86,10 +85,8 @@ func (p *Aggregate) isHolistic() bool {
 // An input that has an order is never in the stores, so a GROUP_CONCAT without ORDER BY keeps that of a subquery.
 func (d *distributor) offerHolistic(a *alternatives, p *Aggregate, in alternatives, needs demand, attach func(Node) Node) {
 	others, exprs := p.logical()
-	concatenates := slices.ContainsFunc(others.Aggs, func(f *logical.AggFunc) bool { return f.Tp == tipb.ExprType_GroupConcat })
 	others.Aggs = slices.DeleteFunc(others.Aggs, isHolistic)
-	if _, known := d.shape(others); !known || !d.pushable(exprs) || !d.Enabled(optimization.ExchangePercentile) ||
-		concatenates && !d.storesSupport(feature.ExchangeConcat) { // earlier releases would ignore group_concat_max_len
+	if _, known := others.Shape(); !known || !d.pushable(exprs) || !d.Enabled(optimization.ExchangePercentile) {
 		return
 	}
 	for _, s := range in.inStores() {

@@ -80,7 +80,7 @@ func (pl *Planner) newExpand(n *logical.Expand, child Node, keys []*scalar.Expr)
 // rollupAgg groups by all keys first, on the stores if they can, and rolls the few groups up at the root: their partial states are merged
 // once for each level. It gives nil where the aggregates cannot be taken apart, or there are hardly fewer groups than rows.
 func (pl *Planner) rollupAgg(n *logical.Aggregate, x *logical.Expand) (Node, error) {
-	if distinct, split := pl.shape(n); distinct || !split || !pl.pushableAggs(n.Aggs) || !pl.pushable(x.Keys) ||
+	if distinct, split := n.Shape(); distinct || !split || !pl.pushableAggs(n.Aggs) || !pl.pushable(x.Keys) ||
 		!pl.Enabled(optimization.RollupPreAggregation) {
 		return nil, nil
 	}

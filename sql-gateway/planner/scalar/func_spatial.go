@@ -15,19 +15,8 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// SpatialGate reports whether the cluster can evaluate spatial functions. The Vars of a statement may implement it.
-type SpatialGate interface {
-	// RequireSpatial fails while a process may run a release without the feature that a function needs.
-	RequireSpatial(feature.Feature) error
-}
-
-// RequireSpatial consults the SpatialGate of vars. Those without one bind definitions, which are checked when they are stored.
-func RequireSpatial(vars Vars, f feature.Feature) error {
-	if gate, ok := vars.(SpatialGate); ok {
-		return gate.RequireSpatial(f)
-	}
-	return nil
-}
+// SpatialGate reports whether the cluster can evaluate spatial functions.
+type SpatialGate interface{ RequireSpatial(feature.Feature) error }
 
 func spatialFunctions() map[string]fnDef {
 	defs := map[string]fnDef{}
@@ -46,9 +35,6 @@ func isSpatialFunction(name string) bool {
 // texts of a parameter.
 func (b *Builder) spatialCall(name string, args []*Expr) (*Expr, error) {
 	f := expr.SpatialFunctions()[name]
-	if err := RequireSpatial(b.Ctx.Vars, f.Feature); err != nil {
-		return nil, err
-	}
 	if err := CheckVectorArguments(name, args); err != nil {
 		return nil, err
 	}

@@ -1,14 +1,13 @@
 package console
 
 import (
-	"errors"
 	"net/http"
 
 	"github.com/scree-db/scree/internal/net/pdclient"
 )
 
 // handleZones adds the route that says whether the cluster would survive the loss of each zone. Every user may see it, like the
-// list of stores. The list is empty if the console has no placement driver, or its leader runs 0.7.0 or earlier.
+// list of stores. The list is empty if the console has no placement driver.
 func (c *Console) handleZones(s *Scheduling) {
 	c.mux.HandleFunc("GET /api/zones", func(w http.ResponseWriter, r *http.Request) {
 		var zones []pdclient.Zone
@@ -16,7 +15,7 @@ func (c *Console) handleZones(s *Scheduling) {
 		if err == nil && s != nil {
 			zones, err = s.PD.Zones(r.Context())
 		}
-		if err != nil && !errors.Is(err, pdclient.ErrOldRelease) {
+		if err != nil {
 			c.fail(w, err)
 			return
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// verifyRecord is the stored state of a channel's verifier. It has its own key, which gateways of release 0.4.0 leave alone.
+// verifyRecord is the stored state of a channel's verifier. It has its own key.
 type verifyRecord struct {
 	Tables []unverifiedTable `json:"tables,omitempty"`
 	// Stopped is the table that has stopped the channel, until that is started again.

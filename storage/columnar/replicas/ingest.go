@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/kvbatch"
@@ -23,8 +22,6 @@ type Ingestion struct {
 	Start, End []byte
 	// Scan has the columns to build.
 	Scan *tipb.TableScan
-	// Deprecated: Columns is ignored. It remains because the released Go API exposes this type.
-	Columns []arrow.Array
 }
 
 // errNoSegments means that an ingestion does not qualify for segments.

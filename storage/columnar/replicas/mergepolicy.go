@@ -117,7 +117,7 @@ func (p *mergePolicy) classify(g *columnar.SegmentInfo, s *spaceState) (rank job
 	case scanned && part >= trickleShare*stagger:
 		return rankOptionalMerge, shareSpare, p.optional
 	}
-	outdated := inUse && changed > 0 || g.Clipped || g.OldFormat || s != nil && len(missing(g.Columns, s.columns)) > 0
+	outdated := inUse && changed > 0 || g.Clipped || s != nil && len(missing(g.Columns, s.columns)) > 0
 	return rankOptionalMerge, shareSpare, outdated && quiet && p.idle && p.optional && g.DeltaLocks == 0
 }
 

@@ -4,6 +4,7 @@
 //
 // It compares the named packages in full. Of the module's other packages, it compares the types that can be reached through them.
 // It also refuses a new exported method of kvclient.Txn unless the Go guide calls it: a release makes each one permanent.
+// It accepts the removals that removed.txt lists, and fails on a line of that file that is no removal.
 package main
 
 import (
@@ -27,6 +28,9 @@ const (
 	module   = "github.com/scree-db/scree/"
 	kvclient = "storage/kvclient"
 	goGuide  = "docs/guides/go-client.md"
+	removals = "tools/lint/apicheck/removed.txt"
+	// internalType has the methods of Txn that are no part of the API.
+	internalType = "internalTxn"
 )
 
 func main() {
@@ -75,7 +79,8 @@ func incompatibleChanges(oldTree, newTree string, api []string) ([]string, error
 	var changes []string
 	for _, path := range paths {
 		for _, change := range apidiff.Changes(old[path], current[path]).Changes {
-			public := slices.Contains(api, path) || reached[path][subject.FindString(change.Message)]
+			name := subject.FindString(change.Message)
+			public := name != internalType && (slices.Contains(api, path) || reached[path][name])
 			if public && !change.Compatible && !isMove(change.Message, path, old, current) {
 				changes = append(changes, path+": "+change.Message)
 			}
@@ -85,7 +90,26 @@ func incompatibleChanges(oldTree, newTree string, api []string) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	return append(changes, undocumentedMethods(old[kvclient], current[kvclient], string(guide))...), nil
+	listed, err := os.ReadFile(filepath.Join(newTree, removals))
+	if err != nil {
+		return nil, err
+	}
+	return append(withoutRemovals(changes, string(listed)), undocumentedMethods(old[kvclient], current[kvclient], string(guide))...), nil
+}
+
+// withoutRemovals returns the changes that are not listed, and a message for each line of the list that matches none.
+func withoutRemovals(changes []string, listed string) []string {
+	for line := range strings.Lines(listed) {
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			continue
+		}
+		if i := slices.Index(changes, line+": removed"); i >= 0 {
+			changes = slices.Delete(changes, i, i+1)
+		} else {
+			changes = append(changes, line+": listed in "+removals+", but not removed since the last release")
+		}
+	}
+	return changes
 }
 
 // undocumentedMethods returns a message for each new exported method of Txn that no example of the guide calls.
@@ -189,7 +213,7 @@ func (r reachable) walk(t types.Type) {
 		for argument := range t.TypeArgs().Types() {
 			r.walk(argument)
 		}
-		if r.add(t.Obj()) {
+		if t.Obj().Name() != internalType && r.add(t.Obj()) {
 			r.walk(t.Underlying())
 			for method := range t.Methods() {
 				r.walkMember(method)

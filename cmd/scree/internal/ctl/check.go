@@ -80,7 +80,7 @@ func (a *Admin) CheckRegions(ctx context.Context, start, end []byte) (*Checks, e
 		}
 		if err != nil {
 			checks.incomplete++
-			finding := "not checked by the leader: " + checkrpc.Explain(err)
+			finding := "not checked by the leader: " + status.Convert(err).Message()
 			checks.Table.add(region.Id, string(checkrpc.Incomplete), uint64(0), 0, uint64(0), uint64(0), finding)
 		} else {
 			checks.add(report)

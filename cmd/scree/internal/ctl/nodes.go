@@ -50,7 +50,7 @@ func (a *Admin) Nodes(ctx context.Context) (*Table, error) {
 			labelText(n.Store.Labels))
 	}
 	if otherStores > 0 {
-		a.Notify(fmt.Sprintf("%d more stores are in other processes, or in nodes of release 0.5; see scree ctl stores", otherStores))
+		a.Notify(fmt.Sprintf("%d more stores are in other processes; see scree ctl stores", otherStores))
 	}
 	a.WarnOfFewDrivers(ctx)
 	return t, nil
@@ -84,8 +84,7 @@ func (a *Admin) FindNode(ctx context.Context, name string) (addr string, store u
 	case len(all) == 0:
 		return "", 0, fmt.Errorf("no node %s: the cluster has none; use scree ctl remove-store", name)
 	case len(matches) == 0:
-		return "", 0, fmt.Errorf("no node %s; the nodes are %s. For a node of release 0.5, use scree ctl remove-store",
-			name, strings.Join(all, ", "))
+		return "", 0, fmt.Errorf("no node %s; the nodes are %s", name, strings.Join(all, ", "))
 	case len(matches) > 1:
 		return "", 0, fmt.Errorf("%s has several nodes: want one of %s", name, strings.Join(matches, ", "))
 	}
@@ -95,7 +94,7 @@ func (a *Admin) FindNode(ctx context.Context, name string) (addr string, store u
 // WarnOfFewDrivers notifies the operator if a cluster with nodes cannot survive the loss of a placement driver.
 func (a *Admin) WarnOfFewDrivers(ctx context.Context) {
 	nodes, err := a.PD.Nodes(ctx)
-	if err != nil || len(nodes) == 0 { // the leader may be of an earlier release
+	if err != nil || len(nodes) == 0 {
 		return
 	}
 	switch members, _, err := a.PD.Members(ctx); {
