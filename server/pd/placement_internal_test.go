@@ -23,7 +23,7 @@ func TestPlacementRulesSurviveRestart(t *testing.T) {
 		return core
 	}
 	core := open()
-	require.NoError(t, core.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "a:1", Version: "8.5.0"},
+	require.NoError(t, core.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "a:1", Version: "8.5.9"},
 		&metapb.Region{Id: 1, Peers: []*metapb.Peer{{Id: 2, StoreId: 1}}}))
 	group := func(id, start, end string) *pdhttp.GroupBundle {
 		return &pdhttp.GroupBundle{
@@ -61,7 +61,7 @@ func TestReplicatedStateCountsLearners(t *testing.T) {
 	core, err := NewCore(ctx, Config{}, NewMemoryState(), ClockOf(time.Now), rand.New(rand.NewPCG(1, 2)))
 	require.NoError(t, err)
 	region := &metapb.Region{Id: 1, Peers: []*metapb.Peer{{Id: 11, StoreId: 1}}}
-	require.NoError(t, core.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "a:1", Version: "8.5.3"}, region))
+	require.NoError(t, core.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "a:1", Version: "8.5.9"}, region))
 	rule := func(role pdhttp.PeerRoleType, count int) *pdhttp.Rule { return &pdhttp.Rule{Role: role, Count: count} }
 	require.Error(t, core.SetPlacement(ctx, 1, []*pdhttp.GroupBundle{{ID: "x", Rules: []*pdhttp.Rule{rule(pdhttp.Learner, 1)}}}))
 	require.NoError(t, core.SetPlacement(ctx, 1, []*pdhttp.GroupBundle{

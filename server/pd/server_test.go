@@ -139,7 +139,7 @@ func TestWrongCluster(t *testing.T) {
 }
 
 func store(id uint64) *metapb.Store {
-	return &metapb.Store{Id: id, Address: "127.0.0.1:" + string(rune('0'+id%10)), Version: "8.5.0"}
+	return &metapb.Store{Id: id, Address: "127.0.0.1:" + string(rune('0'+id%10)), Version: "8.5.9"}
 }
 
 func region(id, peer, store uint64) *metapb.Region {

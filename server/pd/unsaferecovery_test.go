@@ -20,7 +20,7 @@ func TestUnsafeRecoveryRecreatesLostRegions(t *testing.T) {
 	_, err = core.AllocID(t.Context(), 100)
 	require.NoError(t, err)
 	store := func(id uint64) *metapb.Store {
-		return &metapb.Store{Id: id, Address: string(rune('a' + id)), Version: "8.5.2"}
+		return &metapb.Store{Id: id, Address: string(rune('a' + id)), Version: "8.5.9"}
 	}
 	region := func(id, version uint64, start, end string, stores ...uint64) *metapb.Region {
 		r := &metapb.Region{

@@ -50,7 +50,7 @@ func TestNodeLife(t *testing.T) {
 
 	first, err := c.AllocID(ctx, 3)
 	require.NoError(t, err)
-	store := &metapb.Store{Id: first, Address: "127.0.0.1:1", Version: "8.5.0"}
+	store := &metapb.Store{Id: first, Address: "127.0.0.1:1", Version: "8.5.9"}
 	region := &metapb.Region{Id: first + 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1},
 		Peers: []*metapb.Peer{{Id: first + 2, StoreId: first}}}
 	known, err := c.IsBootstrapped(ctx)
@@ -93,9 +93,9 @@ func TestNodeLife(t *testing.T) {
 	ids, err := c.AskBatchSplit(ctx, region, 2)
 	require.NoError(t, err)
 	require.Len(t, ids, 2)
-	other := &metapb.Store{Id: first + 100, Address: "127.0.0.1:2", Version: "8.5.0"}
+	other := &metapb.Store{Id: first + 100, Address: "127.0.0.1:2", Version: "8.5.9"}
 	require.NoError(t, c.PutStore(ctx, other))
-	third := &metapb.Store{Id: first + 101, Address: "127.0.0.1:3", Version: "8.5.0"}
+	third := &metapb.Store{Id: first + 101, Address: "127.0.0.1:3", Version: "8.5.9"}
 	require.NoError(t, c.PutStore(ctx, third))
 	leaderIs(6)
 	select { // three stores: the region shall have three replicas

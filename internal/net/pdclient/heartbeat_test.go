@@ -27,7 +27,7 @@ func TestManyHeartbeats(t *testing.T) {
 	defer func() { require.NoError(t, c.Close()) }()
 	peer := &metapb.Peer{Id: 2, StoreId: 1}
 	first := &metapb.Region{Id: 1, RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1}, Peers: []*metapb.Peer{peer}}
-	require.NoError(t, c.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "127.0.0.1:1", Version: "8.5.0"}, first))
+	require.NoError(t, c.Bootstrap(ctx, &metapb.Store{Id: 1, Address: "127.0.0.1:1", Version: "8.5.9"}, first))
 
 	beats := c.Heartbeats(func(*pdpb.RegionHeartbeatResponse) {})
 	defer beats.Close()

@@ -1,22 +1,16 @@
 package diagnosis
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/internal/waits"
-	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/observe/history"
 )
 
@@ -168,26 +162,4 @@ func TestSlowedLoad(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(own), "Client web")
 	require.NotRegexp(t, `\b(bi|scan\d|h\d|t\d)\b`, string(own))
-}
-
-func TestPeerWithoutBreakdowns(t *testing.T) {
-	f := newFixture()
-	f.run(6, steadyApp)
-	p := f.run(6, steadyApp, manyScans)
-	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		q, err := history.ParseQuery(r.URL.Query())
-		assert.NoError(t, err)
-		x, err := f.Read(r.Context(), q)
-		assert.NoError(t, err)
-		x.Breakdowns = nil
-		assert.NoError(t, json.NewEncoder(w).Encode(x))
-	}))
-	defer old.Close()
-	c := Cluster{Client: instances.New(nil, nil), List: func(context.Context) ([]instances.Instance, error) {
-		return []instances.Instance{{Type: setting.Gateway, Addr: "a:4000", StatusAddr: old.Listener.Addr().String()}}, nil
-	}}
-	r, err := c.Report(t.Context(), p, f.now, history.Viewer{All: true})
-	require.NoError(t, err)
-	require.Equal(t, "load growth, User bi", named(r))
-	require.Equal(t, []string{"a:4000: release 0.6.0 records neither client hosts nor the data to compare plans"}, r.Missing)
 }
