@@ -89,7 +89,7 @@ image: ## build a container image, named IMAGE (needs docker)
 	docker build -t $(IMAGE) -f deploy/Dockerfile bin
 
 run: build ## build, then start a cluster with TPC-H sample data
-	./bin/scree playground $(if $(wildcard scree-data),,--compatibility mysql) --load tpch:0.01
+	./bin/scree playground --load tpch:0.01
 
 dev: fmt ## before a commit: compile everything, lint and run the short tests of the packages that differ from BASE (HEAD), and the SQL scripts if the gateway does
 	$(GO) build ./...

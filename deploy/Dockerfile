@@ -12,4 +12,4 @@ VOLUME /data
 EXPOSE 4000 8815 12321
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/scree"]
-CMD ["playground", "--compatibility", "mysql", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "127.0.0.1"]
+CMD ["playground", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "127.0.0.1"]

@@ -44,8 +44,7 @@ services:
   gateway:
     <<: *process
     healthcheck: {test: ["CMD", "/scree", "ctl", "ready", "tidb", "localhost:10080"], interval: 5s, start_period: 24h}
-    command: ["gateway", "--compatibility", "mysql",
-              "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "gateway", "--pd", "pd:2379,pd-2:2379,pd-3:2379"]
+    command: ["gateway", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "gateway", "--pd", "pd:2379,pd-2:2379,pd-3:2379"]
     volumes: ["gateway:/data"]
     # For this machine alone: a new cluster has a root without a password.
     ports: ["127.0.0.1:4000:4000", "127.0.0.1:12321:12321"]

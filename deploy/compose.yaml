@@ -13,20 +13,17 @@ x-process: &process
 services:
   node-1:
     <<: *process
-    command: ["node", "--compatibility", "mysql",
-              "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "node-1", "--join", "node-1:2379,node-2:2379,node-3:2379"]
+    command: ["node", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "node-1", "--join", "node-1:2379,node-2:2379,node-3:2379"]
     volumes: ["node-1:/data"]
     # For this machine alone: a new cluster has a root without a password.
     ports: ["127.0.0.1:4000:4000", "127.0.0.1:12321:12321"]
   node-2:
     <<: *process
-    command: ["node", "--compatibility", "mysql",
-              "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "node-2", "--join", "node-1:2379,node-2:2379,node-3:2379"]
+    command: ["node", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "node-2", "--join", "node-1:2379,node-2:2379,node-3:2379"]
     volumes: ["node-2:/data"]
   node-3:
     <<: *process
-    command: ["node", "--compatibility", "mysql",
-              "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "node-3", "--join", "node-1:2379,node-2:2379,node-3:2379"]
+    command: ["node", "--data-dir", "/data", "--host", "0.0.0.0", "--advertise-host", "node-3", "--join", "node-1:2379,node-2:2379,node-3:2379"]
     volumes: ["node-3:/data"]
 
 volumes:

@@ -135,8 +135,7 @@ spec:
       containers:
         - name: scree
           image: scree
-          args: ["gateway", "--compatibility", "mysql",
-                 "--data-dir", "/data/gateway", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-gateway",
+          args: ["gateway", "--data-dir", "/data/gateway", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-gateway",
                  "--console-hosts", "scree,scree.$(NAMESPACE),scree.$(NAMESPACE).svc,scree.$(NAMESPACE).svc.cluster.local",
                  "--pd", "scree-pd-0.scree-pd:2379,scree-pd-1.scree-pd:2379,scree-pd-2.scree-pd:2379"]
           env:

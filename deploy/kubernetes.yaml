@@ -47,8 +47,7 @@ spec:
       containers:
         - name: scree
           image: scree
-          args: ["node", "--compatibility", "mysql",
-                 "--data-dir", "/data/node", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-node", "--labels", "host=$(NODE)",
+          args: ["node", "--data-dir", "/data/node", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-node", "--labels", "host=$(NODE)",
                  "--console-hosts", "scree-sql,scree-sql.$(NAMESPACE),scree-sql.$(NAMESPACE).svc,scree-sql.$(NAMESPACE).svc.cluster.local",
                  "--join", "scree-node-0.scree-node:2379,scree-node-1.scree-node:2379,scree-node-2.scree-node:2379"]
           env:

@@ -5,7 +5,7 @@ set -euo pipefail
 offset=${PORT_OFFSET:-700}
 port=$((4000 + offset))
 dir=$(mktemp -d)
-bin/scree playground --compatibility mysql --data-dir "$dir/data" --port-offset "$offset" \
+bin/scree playground --data-dir "$dir/data" --port-offset "$offset" \
   --graceful-wait-before-shutdown 0s >"$dir/log" 2>&1 &
 server=$!
 trap 'kill "$server"; wait "$server" || true; rm -rf "$dir"' EXIT

@@ -17,7 +17,7 @@ trap 'touch "$dir/done"; kill "${servers[@]}"; wait; rm -rf "$dir"' EXIT
 
 # start NUMBER ROLE ARGUMENT... starts a server.
 start() {
-  GOMAXPROCS=32 bin/scree "${@:2}" --compatibility mysql --data-dir "$dir/$1" --port-offset $((offset + 100 * $1)) \
+  GOMAXPROCS=32 bin/scree "${@:2}" --data-dir "$dir/$1" --port-offset $((offset + 100 * $1)) \
     --graceful-wait-before-shutdown 0s >"$dir/$1.log" 2>&1 &
   servers+=($!)
 }

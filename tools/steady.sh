@@ -10,7 +10,7 @@ port=$((4000 + offset)) tables=4 period=$((minutes * 6)) row_bytes=200
 rows=$((10 * memory * 1024 * 1024 / row_bytes / tables))
 dir=$(mktemp -d)
 echo "memory-limit = \"${memory}MiB\"" >"$dir/scree.toml"
-"$scree" playground --compatibility mysql --config "$dir/scree.toml" --data-dir "$dir/data" --port-offset "$offset" \
+"$scree" playground --config "$dir/scree.toml" --data-dir "$dir/data" --port-offset "$offset" \
   --graceful-wait-before-shutdown 0s >"$dir/server.log" 2>&1 &
 server=$!
 trap 'touch "$dir/done"; kill $server; wait; rm -rf "$dir"' EXIT

@@ -17,7 +17,7 @@ func (c *Config) compatibility() compat.Settings {
 
 func (c *Config) checkCompatibility() error {
 	_, err := compat.Parse(c.Compatibility)
-	if c.DefaultCollations != "binary" && c.DefaultCollations != mysqlCollations {
+	if c.DefaultCollations != "" && c.DefaultCollations != "binary" && c.DefaultCollations != mysqlCollations {
 		err = errors.Join(err, fmt.Errorf("unknown default-collations %q: want binary or mysql", c.DefaultCollations))
 	}
 	return errors.Join(err, compat.CheckVersion(c.ServerVersion))

@@ -36,7 +36,7 @@ type Config struct {
 	Compatibility string `toml:"compatibility"`
 	// ServerVersion is the version of MySQL that a gateway reports; empty: that of the cluster's mode.
 	ServerVersion string `toml:"server-version"`
-	// DefaultCollations is of a new cluster: binary, or mysql.
+	// DefaultCollations is of a new cluster: binary, or mysql; empty: those of Compatibility.
 	DefaultCollations string `toml:"default-collations"`
 	// MemoryLimit is the soft limit of the Go runtime; 0 derives it from the machine.
 	MemoryLimit size `toml:"memory-limit"`
@@ -180,7 +180,7 @@ type columnarConfig struct {
 // DefaultConfig is what holds where neither file nor flags say otherwise. Zeros are derived at start.
 func DefaultConfig() Config {
 	return Config{
-		DataDir: "./scree-data", Host: "127.0.0.1", Stores: 1, Compatibility: compat.None.String(), DefaultCollations: "binary",
+		DataDir: "./scree-data", Host: "127.0.0.1", Stores: 1, Compatibility: compat.MySQL.String(),
 		GracefulWait: seconds(15), FlightSQL: true,
 		Log: logConfig{
 			Level: "info", SlowQueryFile: "scree-slow.log", SlowThreshold: Duration(insight.DefaultSlowAfter), SlowQueryFileSize: 64 << 20,

@@ -498,6 +498,7 @@ func TestRequiredPrimaryKeyOfLike(t *testing.T) {
 	mustExec(t, db, "create table keyless (a int)")
 	mustExec(t, db, "create user copier")
 	mustExec(t, db, "grant create, create temporary tables on "+name+".* to copier")
+	mustExec(t, db, "grant session_variables_admin on *.* to copier")
 	conn := mustLogin(t, serverOf(t), "copier", "", name)
 	do(t, conn, "create temporary table own (a int)", "set sql_require_primary_key = 1")
 	requireCode(t, mysql.ErrTableaccessDenied, tryExec(t, conn, "create table u like keyless"))

@@ -16,7 +16,7 @@ func TestAutoRandom(t *testing.T) {
 	require.Equal(t, []string{"1"}, lines(t, c, "select count(distinct id >> 60) from r where a < 3"))
 	require.Equal(t, []string{"3"}, lines(t, c, "select a from r where id = last_insert_id()"))
 	require.Equal(t, []string{"1"}, lines(t, c, "select min(id) > 0 from r"))
-	require.Contains(t, lines(t, c, "show create table r")[0], "`id` bigint(20) NOT NULL /*T![auto_rand] AUTO_RANDOM(3) */")
+	require.Contains(t, lines(t, c, "show create table r")[0], "`id` bigint NOT NULL /*T![auto_rand] AUTO_RANDOM(3) */")
 
 	refused(t, c, 8216, "Explicit insertion", "insert into r values (5, 5)")
 	do(t, c, "set allow_auto_random_explicit_insert = on",

@@ -13,12 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// useMySQLMode switches the cluster to MySQL compatibility until the test ends.
-func useMySQLMode(t *testing.T) {
-	connect(t, serverOf(t)).exec(t, "SET GLOBAL scree_compatibility = 'mysql'")
-	resetLater(t, "scree_compatibility")
-}
-
 // printed returns what TestScripts prints for a statement.
 func printed(conn *sql.Conn, text string) string {
 	var out strings.Builder
@@ -29,7 +23,6 @@ func printed(conn *sql.Conn, text string) string {
 // Comments of later versions are skipped before a text is split, under the SQL mode of each statement, and in prepared statements.
 func TestLaterCommentsAreSkipped(t *testing.T) {
 	parallel(t)
-	useMySQLMode(t)
 	conn, err := open(t, "?multiStatements=true").Conn(t.Context())
 	require.NoError(t, err)
 	defer conn.Close()
@@ -104,7 +97,7 @@ func TestAutoIncrementIncreasesAcrossGateways(t *testing.T) {
 	root := mustLogin(t, serverOf(t), "root", "", "test")
 	servers := []*Server{serverOf(t), secondGateway(t)}
 	runAll(t, root, "create table t (id int primary key auto_increment)", "insert into t values ()")
-	runAll(t, mustLogin(t, servers[1], "root", "", "test"), "insert into t values ()", "set global scree_compatibility = 'mysql'")
+	runAll(t, mustLogin(t, servers[1], "root", "", "test"), "insert into t values ()")
 	var returned atomic.Int64
 	var clients errgroup.Group
 	for i := range 6 {

@@ -87,6 +87,7 @@ func TestStatementBesideHotRows(t *testing.T) {
 	cfg.Client, cfg.GatewayID, cfg.SlowLog = client, t.Name(), insight.LogFile{}
 	db, conn := open(t, ""), connect(t, startGateway(t, cfg))
 	conn.exec(t, "use db_teststatementbesidehotrows")
+	conn.exec(t, "set transaction_isolation = 'read-committed'") // otherwise its range lock keeps the others out
 	mustExec(t, db, "create table t (id int primary key, v int, key (v))")
 
 	for _, rows := range []int{10, 1000} {
@@ -104,10 +105,10 @@ func TestStatementBesideHotRows(t *testing.T) {
 			}
 		}
 		stores.writer.Store(&write)
-		conn.exec(t, "update t set v = v + 1000")
+		do(t, conn.Conn, "begin", "update t set v = v + 1000", "commit")
 		require.Positive(t, increments.Load())
 		require.Equal(t, int64(1000*rows)+increments.Load(), conn.ask(t, "select sum(v) from t"))
-		conn.exec(t, "delete from t where id > 0")
+		do(t, conn.Conn, "begin", "delete from t where id > 0", "commit")
 		stores.writer.Store(nil)
 		require.LessOrEqual(t, rounds.Load(), int64(100))
 		require.Zero(t, conn.ask(t, "select count(*) from t"))

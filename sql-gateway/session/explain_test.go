@@ -98,7 +98,7 @@ func TestExplainNamed(t *testing.T) {
 		named := strings.Join(lines(t, c, "explain format = 'named' "+query), "\n")
 		require.Contains(t, named, want, query)
 		require.NotContains(t, named, "Column#", query)
-		require.Contains(t, strings.Join(lines(t, c, "explain "+query), "\n"), "Column#", query)
+		require.Contains(t, strings.Join(lines(t, c, "explain format=row "+query), "\n"), "Column#", query)
 	}
 	const constant = "select count(*) n from t where s in ('Column#5', 'Column#6')"
 	require.Contains(t, strings.Join(lines(t, c, "explain format = 'named' "+constant), "\n"), `"Column#5", "Column#6"`)

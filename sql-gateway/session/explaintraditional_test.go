@@ -14,11 +14,13 @@ func TestExplainTraditional(t *testing.T) {
 	do(t, c, `create table t (id int primary key, b varchar(10) not null, c datetime, d decimal(10, 2), key bc (b, c), key d (d))`,
 		"insert into t values (1, 'a', now(), 1), (2, 'b', now(), 2), (3, 'c', now(), 3)", "analyze table t")
 	const query = " select * from t where id = 1"
-	byDefault := lines(t, c, "explain"+query)
-	require.Contains(t, byDefault[0], "|root|")
-	do(t, c, "set explain_format = traditional")
-	require.Equal(t, byDefault, lines(t, c, "explain format = 'row'"+query))
+	operators := lines(t, c, "explain format = 'row'"+query)
+	require.Contains(t, operators[0], "|root|")
+	require.Regexp(t, "^-> ", lines(t, c, "explain analyze"+query)[0])
+	do(t, c, "set explain_format = row")
+	require.Equal(t, operators, lines(t, c, "explain"+query))
 	require.Contains(t, lines(t, c, "explain analyze"+query)[0], "|root|")
+	do(t, c, "set explain_format = default")
 	for statement, want := range map[string][]string{
 		query:                                         {"1|SIMPLE|t||const|PRIMARY|PRIMARY|4|const|1|100.00|"},
 		"select * from t where 1 = 1":                 {"1|SIMPLE|t||ALL|||||3|100.00|"},
@@ -47,7 +49,7 @@ func TestChunkOfCompositeKey(t *testing.T) {
 		"insert into t select i div 100, i from generate_series(0, 999) s (i)")
 	const chunk = "select count(*) from t where (g > 1 or g = 1 and id >= 190) and (g < 2 or g = 2 and id <= 209)"
 	require.Equal(t, []string{"20"}, lines(t, c, chunk))
-	plan := lines(t, c, "explain analyze "+chunk)
+	plan := lines(t, c, "explain analyze format=row "+chunk)
 	require.Regexp(t, `TableRangeScan_\d+\|[\d.]+\|20\|`, plan[len(plan)-1])
 }
 
@@ -57,7 +59,7 @@ func TestDescribe(t *testing.T) {
 	c := sessions(t, 1)[0]
 	do(t, c, "create temporary table own (a date)", "create table t (a bigint(4))", "create view v as select a from t")
 	require.Equal(t, []string{"a|date|YES|||"}, lines(t, c, "describe own"))
-	require.Equal(t, []string{"a|bigint(4)|YES|||"}, lines(t, c, "describe v"))
+	require.Equal(t, []string{"a|bigint|YES|||"}, lines(t, c, "describe v"))
 	do(t, c, "drop table t", "flush local privileges, status, relay logs for channel 'a', user_resources")
 	refused(t, c, mysql.ErrViewInvalid, "references invalid", "describe v")
 	refused(t, c, mysql.ErrParse, "tables", "flush status, tables")

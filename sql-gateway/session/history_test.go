@@ -82,7 +82,7 @@ func TestLockWaitsNameTheHolder(t *testing.T) {
 
 	runAll(t, holder, "begin", "update t set n = 1")
 	runAll(t, app, "begin")
-	whileBlocked(t, root, app, "explain analyze select * from t for update", holder, "commit")
+	whileBlocked(t, root, app, "explain analyze select * from t where id = 'ann' for update", holder, "commit")
 	require.Contains(t, firstWarning(t, app), "held a lock on test.t, row 'Ann'.")
 	require.Regexp(t, `statement:\{total:.*, planning:.*, store:`, queryString(t, app, "explain analyze format=tree select * from t"))
 

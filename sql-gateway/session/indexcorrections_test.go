@@ -67,7 +67,7 @@ func TestCorrectionsArePushedDown(t *testing.T) {
 	d.run(d.other, "update w set u = -u where id <= 2")
 	d.run(d.txn, "update w set u = 2 where id = 1")
 	d.want("900|405450|405451", sums)
-	require.Contains(t, query(t, d.txn.Conn, "explain analyze "+sums), "tot_proc_keys")
+	require.Contains(t, query(t, d.txn.Conn, "explain analyze format=row "+sums), "tot_proc_keys")
 	d.run(d.txn, "commit")
 }
 

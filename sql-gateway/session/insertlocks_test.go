@@ -36,7 +36,11 @@ func (d *lockCounter) Dial(ctx context.Context, addr string) (kvclient.Store, er
 func (s lockCountingStore) KvPessimisticLock(
 	ctx context.Context, req *kvrpcpb.PessimisticLockRequest,
 ) (*kvrpcpb.PessimisticLockResponse, error) {
-	s.keys.Add(int64(len(req.Mutations)))
+	for _, m := range req.Mutations {
+		if m.Op == kvrpcpb.Op_PessimisticLock { // not a range or an intent
+			s.keys.Add(1)
+		}
+	}
 	return s.Store.KvPessimisticLock(ctx, req)
 }
 

@@ -68,7 +68,7 @@ func endEpoch(t *testing.T, s *Server) {
 	<-epoch.Context().Done()
 }
 
-// A load that has committed batches does not fail with an error that clients retry.
+// A load of several batches leaves no rows, so clients may retry it.
 func TestEndOfEpochDuringLoad(t *testing.T) {
 	parallel(t)
 	s := serverOf(t)
@@ -84,14 +84,14 @@ func TestEndOfEpochDuringLoad(t *testing.T) {
 		loaded <- err
 	}()
 	chunk := strings.Repeat(strings.Repeat("ü", 500)+"\n", 1000)
-	for count := 1; count == 1; {
+	for range 24 { // more than a batch and the buffers of the connection
 		_, err := io.WriteString(rows, chunk)
 		require.NoError(t, err)
-		require.NoError(t, db.QueryRow("SELECT COUNT(*) FROM t").Scan(&count))
 	}
 	endEpoch(t, s)
 	_, err = io.WriteString(rows, "last\n")
 	require.NoError(t, err)
 	require.NoError(t, rows.Close())
-	require.ErrorContains(t, <-loaded, "Error 1180")
+	require.ErrorContains(t, <-loaded, "Error 1213")
+	require.Equal(t, 1, sqltest.Value[int](t, db, "SELECT COUNT(*) FROM t"))
 }

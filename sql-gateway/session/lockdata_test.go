@@ -13,9 +13,9 @@ import (
 func TestLockDataShowsValues(t *testing.T) {
 	parallel(t)
 	c := clientsIn(t, "lockdata", serverOf(t))[0]
-	do(t, c.Conn, "set time_zone = '+02:00'")
+	do(t, c.Conn, "set time_zone = '+02:00', transaction_isolation = 'read-committed'") // which keeps no ranges
 	defer do(t, c.Conn, "set time_zone = default")
-	const locks = "select index_name, lock_data from performance_schema.data_locks where object_schema = 'lockdata' order by 1"
+	const locks = "select index_name, lock_data from performance_schema.data_locks where object_schema = 'lockdata' order by 1, 2"
 	for _, tc := range []struct{ columns, row, want string }{
 		{"a bigint unsigned primary key", "18446744073709551615", "18446744073709551615"},
 		{"a int, b varchar(9) collate utf8mb4_bin, primary key (a desc, b)", "-1, 'é'", "-1, 'é'"},
@@ -34,7 +34,7 @@ func TestLockDataShowsValues(t *testing.T) {
 	do(t, c.Conn, "create table p (id int primary key, u varchar(9) collate utf8mb4_general_ci, unique key u (u))",
 		"create table c (id int primary key, u varchar(9) collate utf8mb4_general_ci, foreign key (u) references p (u))",
 		"insert into p values (1, 'Ab')", "begin", "insert into c values (5, 'aB')")
-	require.Equal(t, []string{"PRIMARY|5", "u|'Ab'"}, lines(t, c.Conn, locks))
+	require.Equal(t, []string{"PRIMARY|1", "PRIMARY|5", "u|'Ab'"}, lines(t, c.Conn, locks))
 	do(t, c.Conn, "rollback", "begin", "insert into p values (2, 'Cd')")
 	require.Equal(t, []string{"PRIMARY|2", "u|0x00430044"}, lines(t, c.Conn, locks), "nothing but the sort key is stored yet")
 	do(t, c.Conn, "rollback")
@@ -46,7 +46,7 @@ func TestLockWaitHasModeAndStart(t *testing.T) {
 	c := clientsIn(t, "waited", serverOf(t), secondGateway(t))
 	do(t, c[0].Conn, "create table t (id int primary key) partition by hash (id) partitions 2", "insert into t values (1)")
 	for clause, mode := range map[string]string{"update": "X,REC_NOT_GAP", "share": "S,REC_NOT_GAP"} {
-		do(t, c[0].Conn, "begin", "select * from t for update")
+		do(t, c[0].Conn, "begin", "select * from t where id = 1 for update")
 		do(t, c[1].Conn, "begin", "select * from t")
 		do(t, c[0].Conn, "set @before = now(6)")
 		done := c[1].start(t, "select * from t where id = 1 for "+clause)

@@ -16,10 +16,11 @@ func unlockedIDs(t *testing.T, c *sql.Conn, table string) []string {
 }
 
 // A locking clause locks the rows of its own query block, wherever that block is. The expected unlocked rows are those of MySQL
-// 9.7.
+// 9.7. Under READ COMMITTED, they do not depend on the ranges that a plan searches.
 func TestLockingClauseOfEachQueryBlock(t *testing.T) {
 	parallel(t)
 	c := sessions(t, 2)
+	do(t, c[0], "set transaction_isolation = 'read-committed'")
 	do(t, c[0], "create table p (id int primary key, a int, key (a))", "insert into p values (1, 1), (2, 2), (3, 3)",
 		"create table c (id int primary key, pid int, key (pid))", "insert into c values (10, 1), (20, 2), (30, 3)",
 		"create view v as select * from p where id < 3", "create view vv as select * from v",

@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"storage"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -57,7 +58,7 @@ type faultyStore struct {
 }
 
 func (s faultyStore) KvPrewrite(ctx context.Context, req *kvrpcpb.PrewriteRequest) (*kvrpcpb.PrewriteResponse, error) {
-	if !req.TryOnePc && !req.UseAsyncCommit {
+	if p := storage.PiggybackOf(ctx); !req.TryOnePc && !req.UseAsyncCommit && (p == nil || !p.Validate) {
 		return s.Store.KvPrewrite(ctx, req) // the commit point is KvCommit
 	}
 	return lossy(ctx, s.d, req.StartVersion, req, s.Store.KvPrewrite)
@@ -97,10 +98,13 @@ type write struct {
 	async bool
 }
 
+const copyRows = "insert into %s select id * 2 - 24, v from source where id between 12 and 1011"
+
 var writes = []write{
 	{name: "one phase", text: "insert into %s values (1, 'a')", rows: 1},
 	{name: "async commit", text: "insert into %s values (1, 'a'), (1999, 'b')", rows: 2, async: true},
-	{name: "two phases", text: "insert into %s select id * 2 - 24, v from source where id between 12 and 1011", rows: 1000},
+	{name: "validating phase", text: copyRows, rows: 1000},
+	{name: "two phases", before: "set scree_disabled_optimizations = 'one_phase_validation'", text: copyRows, rows: 1000},
 	{name: "commit", before: "begin; insert into %s values (1, 'a'), (1999, 'b')", text: "commit", rows: 2, async: true},
 	{name: "optimistic commit", before: "begin optimistic; insert into %s values (1, 'a')", text: "commit", rows: 1},
 	{name: "load data", text: "load data local infile 'Reader::two' into table %s", rows: 2, async: true},

@@ -26,7 +26,7 @@ func TestNamePruning(t *testing.T) {
 		"table_name > if(rand() < 2, 'a', '')":             "7",
 	} {
 		query := "select table_name, column_name from information_schema.columns where table_schema like database() and (" + cond + ")"
-		plan := lines(t, conn, "explain analyze "+query)
+		plan := lines(t, conn, "explain analyze format=row "+query)
 		require.Equal(t, generated, strings.Split(plan[len(plan)-1], "|")[2], "%s: %s", cond, plan)
 		got := lines(t, conn, query)
 		do(t, conn, "set scree_disabled_optimizations = 'name_pruning'")
@@ -53,7 +53,7 @@ func TestNamePruningOfAccounts(t *testing.T) {
 		"select user from mysql.default_roles where user = 'pruned1' and default_role_user = 'prunedrole'": "1",
 		`select privilege_type from information_schema.user_privileges where grantee = "'pruned1'@'%'"`:    "1",
 	} {
-		plan := lines(t, conn, "explain analyze "+query)
+		plan := lines(t, conn, "explain analyze format=row "+query)
 		require.Equal(t, generated, strings.Split(plan[len(plan)-1], "|")[2], "%s: %s", query, plan)
 		got := lines(t, conn, query)
 		require.NotEmpty(t, got, query)

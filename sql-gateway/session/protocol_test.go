@@ -34,7 +34,7 @@ func TestPreparedColumns(t *testing.T) {
 		"show create table t":          "Table Create Table",
 		"show variables like ?":        "Variable_name Value",
 		"describe t":                   "Field Type Null Key Default Extra",
-		"explain select * from t":      "id estRows task access object operator info",
+		"explain select * from t":      "id select_type table partitions type possible_keys key key_len ref rows filtered Extra",
 		"explain format=json select 1": "EXPLAIN",
 		"check table t":                "Table Op Msg_type Msg_text",
 		"checksum table t":             "Table Checksum",
@@ -61,7 +61,7 @@ func TestHandshakeCharset(t *testing.T) {
 	parallel(t)
 	for _, c := range []struct{ collation, want string }{
 		{"utf8mb4_unicode_ci", "utf8mb4 utf8mb4 utf8mb4 utf8mb4_unicode_ci"},
-		{"utf8_general_ci", "utf8 utf8 utf8 utf8_general_ci"},
+		{"utf8_general_ci", "utf8mb3 utf8mb3 utf8mb3 utf8mb3_general_ci"},
 		{"latin1_swedish_ci", "latin1 latin1 latin1 latin1_swedish_ci"},
 	} {
 		var client, results, connection, collation string

@@ -68,9 +68,6 @@ var requireCode = sqltest.RequireCode
 func TestScripts(t *testing.T) {
 	parallel(t)
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
-		if filepath.Base(path) == "compatibility" {
-			useMySQLMode(t)
-		}
 		conn, err := open(t, "").Conn(context.Background())
 		require.NoError(t, err)
 		defer conn.Close()

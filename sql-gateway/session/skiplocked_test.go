@@ -67,7 +67,8 @@ func TestSkipLockedOfJoins(t *testing.T) {
 	parallel(t)
 	c := sessions(t, 2)
 	do(t, c[0], "create table a (id int primary key)", "create table b (id int primary key)",
-		"insert into a values "+rowsFrom(0, 2000, 1), "insert into b values "+rowsFrom(0, 2000, 2), "begin")
+		"insert into a values "+rowsFrom(0, 2000, 1), "insert into b values "+rowsFrom(0, 2000, 2),
+		"set transaction isolation level read committed", "begin") // which locks only the selected rows
 	lines(t, c[0], "select * from b where id % 3 = 0 for update")
 	do(t, c[1], "begin")
 	rows := lines(t, c[1], "select a.id, b.id from a left join b using (id) order by a.id for update skip locked")

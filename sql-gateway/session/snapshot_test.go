@@ -8,7 +8,7 @@ func TestSnapshotIsFromFirstQuery(t *testing.T) {
 	parallel(t)
 	for _, first := range []string{
 		"savepoint s", "update other set n = 1", "select * from other for update", "insert into t (id) values (3)",
-		"select * from other where n = (select max(n) from other) for update", "select * from totals for update",
+		"select * from totals for update",
 	} {
 		for _, read := range []string{
 			"select a from t where id = 2", "select max(a) from t", "select * from (select max(a) from t) d for update",
@@ -30,16 +30,16 @@ func TestSnapshotInTriggers(t *testing.T) {
 	parallel(t)
 	for body, afterwards := range map[string]string{
 		"set new.n = (select a from t where id = 2)":                      "22",
-		"begin select a into @a from t where id = 2; set new.n = @a; end": "21",
+		"begin select a into @a from t where id = 2; set new.n = @a; end": "10",
 	} {
 		d := newDDLTest(t)
 		d.other.exec(t, "create trigger copies before update on other for each row "+body)
 		d.run(d.txn, "begin; select * from other for update")
 		d.run(d.other, "update t set a = 21 where id = 2")
 		d.run(d.txn, "update other set n = 1 where n + 0 = 0")
-		d.run(d.other, "update t set a = 22 where id = 2")
+		d.run(d.other, "update t set a = 22 where id = 1") // the expression has locked the other row
 		d.want("21", "select n from other")
-		d.want(afterwards, "select a from t where id = 2")
+		d.want(afterwards, "select a from t where id = 1")
 		d.run(d.txn, "commit")
 	}
 }

@@ -78,7 +78,7 @@ func TestReadAsOf(t *testing.T) {
 	} {
 		require.Equal(t, want, lines(t, conn, query), query)
 	}
-	require.Contains(t, lines(t, conn, "explain analyze select * from t "+at)[0], "|2|", "rows")
+	require.Contains(t, lines(t, conn, "explain analyze format=row select * from t "+at)[0], "|2|", "rows")
 	rows := lines(t, conn, "select a from t as of timestamp ? where id = ?", then, 1)
 	require.Equal(t, []string{"10"}, rows)
 }

@@ -121,7 +121,7 @@ func TestTTLDefinitions(t *testing.T) {
 	c := sessions(t, 1)[0]
 	definition := func() string {
 		t.Helper()
-		_, text, _ := strings.Cut(lines(t, c, "show create table r")[0], "COLLATE=utf8mb4_bin")
+		_, text, _ := strings.Cut(lines(t, c, "show create table r")[0], "COLLATE=utf8mb4_0900_ai_ci")
 		return text
 	}
 	do(t, c, "create table r (id int primary key, `At` datetime, n int) ttl = at + interval 3 month ttl_enable = 'OFF'")

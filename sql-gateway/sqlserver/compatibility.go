@@ -16,9 +16,9 @@ func (s *Server) followCompatibility() {
 // change an existing cluster, because it may come from a deployment file that was replaced in an upgrade.
 func (s *Server) IgnoredSettings() string {
 	switch wanted, has := s.cfg.Compatibility, s.gw.Catalog.Current().Compatibility; {
-	case wanted.Mode == compat.MySQL && has.Mode != compat.MySQL:
+	case wanted.Mode == compat.None && has.Mode == compat.MySQL:
 		return "the option compatibility applies only to a new cluster; to adopt it in this one, run: SET GLOBAL " +
-			compat.Variable + " = 'mysql'"
+			compat.Variable + " = 'none'"
 	case wanted.MySQLCollations && !has.HasMySQLCollations():
 		return "the cluster keeps the binary default collations that it was created with"
 	}

@@ -108,8 +108,8 @@ OK, 0 rows affected
 s	CREATE TABLE `s` (
   `a` datetime(6) DEFAULT (now()),
   `b` datetime DEFAULT (now()),
-  `c` enum('2','1') DEFAULT (1),
-  `d` int(11) DEFAULT '1'
+  `c` enum('2','1') COLLATE utf8mb4_bin DEFAULT (1),
+  `d` int DEFAULT '1'
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
 
 # A statement that names partitions warns if MySQL has other rows in them.

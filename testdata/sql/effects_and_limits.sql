@@ -296,7 +296,7 @@ OK, 3 rows affected
 OK, 0 rows affected
 1:1,2:2,3:3	3
 
-# Other subqueries, and the conditions of an UPDATE of several tables, run earlier than in MySQL. Where that matters, they warn.
+# Other subqueries, and the conditions of an UPDATE of several tables, run earlier than in MySQL. Where that matters, they fail or warn.
 ours
 UPDATE tally SET v = (@a := id), w = (SELECT id FROM tally_ids WHERE id = @a);
 SELECT @@warning_count;
@@ -309,7 +309,7 @@ SELECT @@warning_count;
 UPDATE tally SET v = 0 WHERE id IN (SELECT n FROM (SELECT @n := @n + 1 AS n FROM tally_ids, (SELECT @n := 0) i) d);
 SELECT @@warning_count
 ----
-OK, 2 rows affected
+ERROR 1235
 1
 OK, 0 rows affected
 1
@@ -320,7 +320,7 @@ OK, 2 rows affected
 OK, 3 rows affected
 0
 
-# Where MySQL refuses a value that a strict program assigns, the warning reaches the client.
+# A strict program refuses to assign such a value.
 ours
 CREATE FUNCTION tenth(n INT) RETURNS INT DETERMINISTIC BEGIN DECLARE x INT; SET x = 10 / n; RETURN x; END;
 UPDATE tally SET v = tenth(0);
@@ -329,8 +329,8 @@ UPDATE tally SET v = tenth(2);
 SHOW WARNINGS
 ----
 OK, 0 rows affected
-OK, 3 rows affected
-Warning	1365	Division by 0
+ERROR 1365
+Error	1365	Division by 0
 OK, 3 rows affected
 no rows
 

@@ -154,23 +154,24 @@ OK, 1 rows affected
 
 sql
 SELECT constraint_name, column_name, ordinal_position, position_in_unique_constraint, referenced_table_name, referenced_column_name
-  FROM information_schema.key_column_usage WHERE table_schema = DATABASE() AND referenced_table_name IS NOT NULL ORDER BY 1, 3;
+  FROM information_schema.key_column_usage WHERE table_schema = DATABASE() AND referenced_table_name IS NOT NULL
+ORDER BY HEX(constraint_name), 3;
 SELECT constraint_name, unique_constraint_name, table_name, referenced_table_name
-  FROM information_schema.referential_constraints WHERE constraint_schema = DATABASE() ORDER BY 1;
+  FROM information_schema.referential_constraints WHERE constraint_schema = DATABASE() ORDER BY HEX(constraint_name);
 SELECT table_name, constraint_name FROM information_schema.table_constraints
   WHERE constraint_schema = DATABASE() AND constraint_type = 'FOREIGN KEY' ORDER BY 1, 2
 ----
-cc_ibfk_1	a	1	1	cp	a
-cc_ibfk_1	b	2	2	cp	b
 c_ibfk_1	pid	1	1	p	id
 c_ibfk_2	pu	1	1	p	u
+cc_ibfk_1	a	1	1	cp	a
+cc_ibfk_1	b	2	2	cp	b
 d_ibfk_1	pid	1	1	d	id
 g_ibfk_1	pid	1	1	g	id
 l_ibfk_1	gid	1	1	g	id
 s_ibfk_1	pid	1	1	s	id
-cc_ibfk_1	PRIMARY	cc	cp
 c_ibfk_1	PRIMARY	c	p
 c_ibfk_2	u	c	p
+cc_ibfk_1	PRIMARY	cc	cp
 d_ibfk_1	PRIMARY	d	d
 g_ibfk_1	PRIMARY	g	g
 l_ibfk_1	PRIMARY	l	g

@@ -39,7 +39,7 @@ ours
 SHOW CREATE TABLE t;
 ----
 t	CREATE TABLE `t` (
-  `id` int(11) NOT NULL,
+  `id` int NOT NULL,
   `g` geometry DEFAULT NULL,
   `p` point /*!80003 SRID 4326 */ DEFAULT NULL,
   `c` geomcollection DEFAULT NULL,

@@ -83,8 +83,8 @@ OK, 0 rows affected
 OK, 0 rows affected
 older	CREATE TABLE `older` (
   `doc` json DEFAULT NULL,
-  `n` int(11) DEFAULT NULL,
-  `x` int(11) GENERATED ALWAYS AS ((if((`n` > 0),_utf8mb4'a',_utf8mb4'b') = _utf8mb4'A')) VIRTUAL,
+  `n` int DEFAULT NULL,
+  `x` int GENERATED ALWAYS AS ((if((`n` > 0),_utf8mb4'a',_utf8mb4'b') = _utf8mb4'A')) VIRTUAL,
   UNIQUE KEY `code` ((cast(json_unquote(json_extract(`doc`,_utf8mb4'$.code')) as char(9) charset utf8mb4))),
   CONSTRAINT `known` CHECK ((cast(`n` as char charset utf8mb4) not like _utf8mb4'A%'))
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
@@ -92,8 +92,8 @@ OK, 0 rows affected
 OK, 0 rows affected
 older	CREATE TABLE `older` (
   `doc` json DEFAULT NULL,
-  `n` int(11) DEFAULT NULL,
-  `x` int(11) GENERATED ALWAYS AS (((if((`n` > 0),_utf8mb4'a',_utf8mb4'b') collate utf8mb4_bin) = _utf8mb4'A')) VIRTUAL,
+  `n` int DEFAULT NULL,
+  `x` int GENERATED ALWAYS AS (((if((`n` > 0),_utf8mb4'a',_utf8mb4'b') collate utf8mb4_bin) = _utf8mb4'A')) VIRTUAL,
   UNIQUE KEY `code` (((cast(json_unquote(json_extract(`doc`,_utf8mb4'$.code')) as char(9) charset utf8mb4) collate utf8mb4_bin))),
   CONSTRAINT `known` CHECK (((cast(`n` as char charset utf8mb4) collate utf8mb4_bin) not like _utf8mb4'A%'))
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin

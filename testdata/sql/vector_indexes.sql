@@ -18,10 +18,10 @@ OK, 0 rows affected
 OK, 0 rows affected
 OK, 0 rows affected
 t	CREATE TABLE `t` (
-  `first` int(11) DEFAULT NULL,
-  `id` int(11) NOT NULL,
+  `first` int DEFAULT NULL,
+  `id` int NOT NULL,
   `vector` longblob /*M!999999 scree-1 vector(2) */ DEFAULT NULL,
-  `tag` int(11) DEFAULT NULL,
+  `tag` int DEFAULT NULL,
   `e` longblob /*M!999999 scree-1 vector(2) */ NOT NULL,
   PRIMARY KEY (`id`),
   KEY `tag` (`tag`)
@@ -54,12 +54,12 @@ copy	CREATE TABLE `copy` (
   `e` longblob /*M!999999 scree-1 vector(2) */ NOT NULL
   /*M!999999 scree , VECTOR KEY `e` (`e`) COMMENT 'c' INVISIBLE `DISTANCE`=dot */
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
-copy	1	e	1	e	\N	0	\N	\N		VECTOR		c	NO	\N	NO
+copy	1	e	1	e	\N	0	\N	\N		VECTOR		c	NO	\N
 OK, 0 rows affected
 OK, 0 rows affected
 t	CREATE TABLE `t` (
-  `id` int(11) NOT NULL,
-  `tag` int(11) DEFAULT NULL,
+  `id` int NOT NULL,
+  `tag` int DEFAULT NULL,
   `embedding` longblob /*M!999999 scree-1 vector(3) */ NOT NULL,
   PRIMARY KEY (`id`),
   KEY `tag` (`tag`)
@@ -95,8 +95,8 @@ ERROR 1210
 ours
 INSERT INTO t VALUES (1, 1, '[1,0,0]'), (2, 2, '[0,3,4]'), (3, 2, '[0,0,0]');
 SELECT id, VEC_DISTANCE(embedding, '[2,0,0]') AS d FROM t ORDER BY d LIMIT 2;
-EXPLAIN SELECT id, VEC_DISTANCE(embedding, '[2,0,0]') AS d FROM t ORDER BY d LIMIT 2;
-EXPLAIN SELECT id FROM t FORCE INDEX (l2) ORDER BY VEC_L2_DISTANCE('[2,0,0]', embedding), id LIMIT 1, 2;
+EXPLAIN FORMAT=ROW SELECT id, VEC_DISTANCE(embedding, '[2,0,0]') AS d FROM t ORDER BY d LIMIT 2;
+EXPLAIN FORMAT=ROW SELECT id FROM t FORCE INDEX (l2) ORDER BY VEC_L2_DISTANCE('[2,0,0]', embedding), id LIMIT 1, 2;
 ----
 OK, 3 rows affected
 3	\N
@@ -117,11 +117,11 @@ Projection_7	2.00	root		t.id
 
 # These are exact.
 ours
-EXPLAIN SELECT id FROM t IGNORE INDEX (l2) ORDER BY VEC_L2_DISTANCE(embedding, '[2,0,0]') LIMIT 2;
-EXPLAIN SELECT id FROM t ORDER BY VEC_L2_DISTANCE(embedding, '[2,0,0]') DESC LIMIT 2;
-EXPLAIN SELECT id FROM t ORDER BY VEC_L2_DISTANCE(embedding, embedding) LIMIT 2;
-EXPLAIN SELECT id FROM t ORDER BY VEC_NEGATIVE_INNER_PRODUCT(embedding, '[2,0,0]') LIMIT 2;
-EXPLAIN SELECT 1 FROM dumped ORDER BY VEC_NEGATIVE_INNER_PRODUCT(e, '[2,0]') LIMIT 2;
+EXPLAIN FORMAT=ROW SELECT id FROM t IGNORE INDEX (l2) ORDER BY VEC_L2_DISTANCE(embedding, '[2,0,0]') LIMIT 2;
+EXPLAIN FORMAT=ROW SELECT id FROM t ORDER BY VEC_L2_DISTANCE(embedding, '[2,0,0]') DESC LIMIT 2;
+EXPLAIN FORMAT=ROW SELECT id FROM t ORDER BY VEC_L2_DISTANCE(embedding, embedding) LIMIT 2;
+EXPLAIN FORMAT=ROW SELECT id FROM t ORDER BY VEC_NEGATIVE_INNER_PRODUCT(embedding, '[2,0,0]') LIMIT 2;
+EXPLAIN FORMAT=ROW SELECT 1 FROM dumped ORDER BY VEC_NEGATIVE_INNER_PRODUCT(e, '[2,0]') LIMIT 2;
 ----
 Projection_5	2.00	root		t.id
 └─TopN_4	2.00	root		vec_l2_distance(t.embedding, [2,0,0]), offset:0, count:2

@@ -18,7 +18,7 @@ else
   serve_mariadb
 fi
 for i in 0 1 2; do
-  serve "node$i" $((4000 + 100 * i)) "$scree" node --compatibility mysql --port-offset $((100 * i)) --data-dir "$work/node$i" --memory-limit 2GiB \
+  serve "node$i" $((4000 + 100 * i)) "$scree" node --port-offset $((100 * i)) --data-dir "$work/node$i" --memory-limit 2GiB \
     --graceful-wait-before-shutdown 0s --join 127.0.0.1:2379,127.0.0.1:2479,127.0.0.1:2579
 done
 await_servers

@@ -132,7 +132,7 @@ sequelize() { javascript "$@"; }
 typeorm() { javascript "$@"; }
 
 serve_mariadb
-serve scree 4700 "$scree" playground --port-offset 700 --compatibility mysql --data-dir "$work/scree"
+serve scree 4700 "$scree" playground --port-offset 700 --data-dir "$work/scree"
 await_servers
 # MariaDB's default, so that schemas can be compared and dumps load there. It lacks MySQL's utf8mb4_0900_ai_ci.
 client scree -e 'SET GLOBAL default_collation_for_utf8mb4 = utf8mb4_general_ci'

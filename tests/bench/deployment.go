@@ -90,13 +90,13 @@ func deploymentIn(o *options, t topology, dir string, storeArgs ...string) (*dep
 	const noWait = "--graceful-wait-before-shutdown=0s"
 	switch t {
 	case playground:
-		d.process = member("playground", "Scree", offset, append([]string{noWait, mysqlMode}, storeArgs...)...)
+		d.process = member("playground", "Scree", offset, append([]string{noWait}, storeArgs...)...)
 	case nodes:
 		// The clients' node does not found the cluster, so the leaders have to follow them.
 		host, first := o.oltp.peerHost(), offset+pdPort
 		join := fmt.Sprintf("--join=%[1]s:%[2]d,%[1]s:%[3]d,%[1]s:%[4]d", host, first, first+nodeStep, first+2*nodeStep)
 		d.newNode = func(index int, name string) *process {
-			own, flags := offset+index*nodeStep, []string{noWait, mysqlMode, join, "--labels=host=" + name, "--advertise-host=" + host}
+			own, flags := offset+index*nodeStep, []string{noWait, join, "--labels=host=" + name, "--advertise-host=" + host}
 			node := member("node", name, own, append(flags, storeArgs...)...)
 			node.mysql = mysqlPort + own
 			return node
@@ -114,7 +114,7 @@ func deploymentIn(o *options, t topology, dir string, storeArgs ...string) (*dep
 		return d, nil
 	case production:
 		pd := "--pd=" + d.address(pdPort)
-		d.process = member("gateway", "Scree", offset, noWait, mysqlMode, pd)
+		d.process = member("gateway", "Scree", offset, noWait, pd)
 		d.backend = []*process{member("pd", "pd", offset)}
 		for i := range cmp.Or(o.analytics.stores, productionStores) {
 			name := fmt.Sprintf("store%d", i+1)

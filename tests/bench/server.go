@@ -97,14 +97,11 @@ func newScree(binary, dir string, more ...string) (*process, error) {
 		return nil, err
 	}
 	return &process{label: "Scree", mysql: mysqlPort + offset, binary: binary, env: []string{"TZ=" + serverZone},
-		args: append([]string{"playground", mysqlMode, "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, more...)}, nil
+		args: append([]string{"playground", "--data-dir", dir, "--port-offset", strconv.Itoa(offset)}, more...)}, nil
 }
 
-// mysqlMode is a flag of every process with a gateway, and mysqlCollation is the default collation in that mode.
-const (
-	mysqlMode      = "--compatibility=mysql"
-	mysqlCollation = "utf8mb4_0900_ai_ci"
-)
+// mysqlCollation is the default collation.
+const mysqlCollation = "utf8mb4_0900_ai_ci"
 
 // mysqlPort is a playground's own.
 const mysqlPort = 4000

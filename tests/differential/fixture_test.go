@@ -10,7 +10,6 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/tests/lib/sqlgen"
 	"github.com/scree-db/scree/tests/lib/sqltest"
@@ -44,7 +43,7 @@ func newFixture(t *testing.T) *fixture {
 		db := sqltest.Open(t, *screeDSN)
 		f.local, f.remote = newSession(t, db), newSession(t, db)
 	} else {
-		c := testcluster.Start(t, testcluster.Options{Mode: compat.MySQL, Memory: executor.NewMemory(0)})
+		c := testcluster.Start(t, testcluster.Options{Memory: executor.NewMemory(0)})
 		f.stores = []*node.Cluster{c.Nodes, c.JoinStore()}
 		f.local, f.remote = newSession(t, c.DB), newSession(t, c.Remote())
 	}

@@ -22,7 +22,6 @@ import (
 	"github.com/scree-db/scree/raftstore"
 	"github.com/scree-db/scree/server/garbage"
 	"github.com/scree-db/scree/server/node"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/storage/columnar"
 	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/tests/lib/sqlgen"
@@ -192,7 +191,7 @@ func (h *history) start(t *testing.T, sizes columnar.Options) {
 		}
 	}
 	h.cluster = testcluster.Start(t, testcluster.Options{
-		Dir: h.dir, Mode: compat.MySQL, Memory: executor.NewMemory(0), ColumnsRowsMin: 16,
+		Dir: h.dir, Memory: executor.NewMemory(0), ColumnsRowsMin: 16,
 		GC:   garbage.Options{Poll: poll, Share: 1},
 		Raft: raftstore.Config{HousekeepInterval: report, PlacementInterval: report, TableBytesMin: oneOf(h.random, 0, 4<<10)},
 		Adjust: func(o *node.ClusterOptions) {

@@ -31,7 +31,7 @@ trap 'stop; rm -rf "$work"' EXIT
 sql() { "$scree" sql --port "$PORT" -e "$1" >/dev/null; }
 
 start() {
-  "$scree" playground --port-offset 710 --compatibility mysql --data-dir "$work/data" >"$work/scree.log" 2>&1 &
+  "$scree" playground --port-offset 710 --data-dir "$work/data" >"$work/scree.log" 2>&1 &
   server=$!
   until sql 'SELECT 1' 2>/dev/null; do
     kill -0 "$server" || { cat "$work/scree.log"; exit 1; }

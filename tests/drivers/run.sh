@@ -46,7 +46,7 @@ sql() { "$scree" sql --port "$port" -e "$1"; }
 start() {
   stop
   rm -rf "$work/data"
-  "$scree" playground --port-offset 700 --compatibility mysql --data-dir "$work/data" >"$work/scree.log" 2>&1 &
+  "$scree" playground --port-offset 700 --data-dir "$work/data" >"$work/scree.log" 2>&1 &
   server=$!
   until sql 'SELECT 1' >/dev/null 2>&1; do
     kill -0 "$server" || { cat "$work/scree.log"; exit 1; }

@@ -292,7 +292,7 @@ func (n node) qError() float64 {
 }
 
 func explain(t *testing.T, db *sql.DB, query string) (plan []node) {
-	for scan := range sqltest.Each(t, db, "EXPLAIN ANALYZE "+query) {
+	for scan := range sqltest.Each(t, db, "EXPLAIN ANALYZE FORMAT=ROW "+query) {
 		var n node
 		var task, memory, disk string
 		scan(&n.id, &n.expected, &n.found, &task, &n.access, &n.execution, &n.info, &memory, &disk)

@@ -19,7 +19,6 @@ import (
 
 	"github.com/scree-db/scree/internal/files/export"
 	"github.com/scree-db/scree/internal/sqlclient"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -31,7 +30,7 @@ type world struct {
 }
 
 func start(t *testing.T, o testcluster.Options) *world {
-	o.Files, o.Mode = t.TempDir(), compat.MySQL
+	o.Files = t.TempDir()
 	return &world{testcluster.Start(t, o), t, o.Files}
 }
 

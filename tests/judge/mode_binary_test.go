@@ -65,7 +65,7 @@ func testBinaryTriggersAndEvents(c *client) {
 
 // Outside MySQL mode, a binary connection reads and writes UTF-8, as in release 0.6.0.
 func TestBinaryConnectionOutsideMySQLMode(t *testing.T) {
-	newSite(t, testcluster.Start(t, testcluster.Options{Mode: compat.None}).DSN(""), true).session(func(c *client) {
+	newSite(t, testcluster.Start(t, testcluster.Options{Compatibility: compat.Settings{Mode: compat.None}}).DSN(""), true).session(func(c *client) {
 		c.must("CREATE TABLE trip (s CHAR(2)) CHARSET latin1", "SET NAMES binary", "INSERT INTO trip VALUES ('é')")
 		assert.Equal(t, "[éE9]", c.try("SELECT CONCAT(s, HEX(s)) FROM trip"))
 	})

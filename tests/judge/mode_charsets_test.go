@@ -8,7 +8,6 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/assert"
 
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
@@ -17,7 +16,7 @@ import (
 func TestOtherCharacterSets(t *testing.T) {
 	dsn := *judgeDSN
 	if dsn == "" {
-		dsn = testcluster.Start(t, testcluster.Options{Mode: compat.MySQL}).DSN("")
+		dsn = testcluster.Start(t, testcluster.Options{}).DSN("")
 	}
 	for name, test := range map[string]func(*testing.T, *client){
 		"table expressions": testLiteralsOfTableExpressions, "files": testFileInLatin1, "results": testCollationOfResult,

@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/executor/wasm/wasmtest"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/beyond"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -27,7 +26,7 @@ import (
 //
 //	go test ./tests/judge -run TestMySQLModeDefinitions -record -judge 'root@tcp(127.0.0.1:3306)/'
 func TestMySQLModeDefinitions(t *testing.T) {
-	dsn := testcluster.Start(t, testcluster.Options{Mode: compat.MySQL, LogBin: true}).DSN("")
+	dsn := testcluster.Start(t, testcluster.Options{LogBin: true}).DSN("")
 	ours, entries := newSite(t, dsn, true).admin, readEntries(t, "definitions")
 	var scripts []script
 	for _, e := range entries {

@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
@@ -28,7 +27,7 @@ import (
 func TestMySQLMode(t *testing.T) {
 	dsn := *oursDSN
 	if dsn == "" {
-		dsn = testcluster.Start(t, testcluster.Options{Mode: compat.MySQL}).DSN("")
+		dsn = testcluster.Start(t, testcluster.Options{}).DSN("")
 	}
 	mysql.RegisterReaderHandler("rows", func() io.Reader { return strings.NewReader("5\t50\n6\t60\n") })
 	for _, s := range []modeSuite{

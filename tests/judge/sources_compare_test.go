@@ -15,7 +15,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/tests/lib/sqlgen/corner"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
@@ -63,7 +62,7 @@ func openMySQLMode(t *testing.T) *server {
 	if *oursDSN != "" {
 		return openOurs(t)
 	}
-	return open(t, "ours", testcluster.Start(t, testcluster.Options{Mode: compat.MySQL}).DSN(""))
+	return open(t, "ours", testcluster.Start(t, testcluster.Options{}).DSN(""))
 }
 
 // TestSources evaluates every function and operator with each argument from every source, in MySQL mode and on MySQL 8.4. It

@@ -73,7 +73,7 @@ func startCluster(t *testing.T) *cluster {
 	}
 	c := &cluster{}
 	for i := range c.gateways {
-		addr := start("gateway", i, "--pd", pd, "--log-bin", "--compatibility", "mysql").MySQL
+		addr := start("gateway", i, "--pd", pd, "--log-bin").MySQL
 		db, err := sql.Open("mysql", "root@tcp("+addr+")/test?interpolateParams=true")
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, db.Close()) })

@@ -116,7 +116,7 @@ func (c *cluster) testWasmSQL(t *testing.T) {
 	require.Equal(t, []string{"34 8"}, c.sqlRows(t, "SELECT CONCAT_WS(' ', bonus(0x10), bonus(b'11'))"))
 	require.Equal(t, []string{"4"}, c.sqlRows(t, "SELECT COERCIBILITY(proto_string(city, 1)) FROM orders WHERE id = -1"))
 	var pushed string
-	for scan := range sqltest.Each(t, c.sql, "EXPLAIN SELECT weighted_mean(amount, 1) FROM orders WHERE score(id) > 5") {
+	for scan := range sqltest.Each(t, c.sql, "EXPLAIN FORMAT=ROW SELECT weighted_mean(amount, 1) FROM orders WHERE score(id) > 5") {
 		var task, info string
 		scan(new(any), new(any), &task, new(any), &info)
 		if strings.HasPrefix(task, "cop") {

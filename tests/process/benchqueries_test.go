@@ -49,7 +49,7 @@ const benchFixture = `CREATE DATABASE own; USE own; SET GLOBAL time_zone = 'Euro
 // The runner of analytical queries works in MySQL mode and in a zone that is not UTC.
 func TestBenchQueries(t *testing.T) {
 	parallel(t, heavy, 5)
-	p := start(t, t.TempDir(), "--port-offset", freeOffset(t), "--compatibility", "mysql")
+	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))
 	db := mariadbtest.Connect(t, p.mysql)
 	mustExec(t, db, benchFixture)
 	t.Run("a folder changes nothing", func(t *testing.T) { testFolderIsReadOnly(t, p, db) })

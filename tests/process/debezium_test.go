@@ -20,7 +20,7 @@ func TestDebeziumAccount(t *testing.T) {
 	block := regexp.MustCompile("(?s)## Debezium.*?```sql\n(.*?)```.*?```json\n(.*?)```").FindStringSubmatch(page)
 	var connector struct{ Config map[string]string }
 	require.NoError(t, json.Unmarshal([]byte(block[2]), &connector))
-	p := start(t, t.TempDir(), "--port-offset", freeOffset(t), "--log-bin", "--compatibility", "mysql")
+	p := start(t, t.TempDir(), "--port-offset", freeOffset(t), "--log-bin")
 	mustExec(t, mariadbtest.Connect(t, p.mysql), shopFixture, block[1])
 
 	user, password := connector.Config["database.user"], connector.Config["database.password"]

@@ -61,7 +61,7 @@ func TestExportsAreReadByPeers(t *testing.T) {
 	}
 	parallel(t, light, 5)
 	dir := t.TempDir()
-	p := start(t, t.TempDir(), "--port-offset", freeOffset(t), "--compatibility", "mysql", "--secure-file-priv", dir)
+	p := start(t, t.TempDir(), "--port-offset", freeOffset(t), "--secure-file-priv", dir)
 	read := func(program string, args ...string) string {
 		command := exec.CommandContext(t.Context(), program, args...)
 		command.Dir, command.Env = dir, append(os.Environ(), "PYTHONUTF8=1")

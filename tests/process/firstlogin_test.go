@@ -55,7 +55,7 @@ func TestFirstLogin(t *testing.T) {
 	settings := strings.ReplaceAll(codeBlock(t, page, "toml"), "10.0.0.5", "127.0.0.1")
 	require.NoError(t, os.WriteFile(config, []byte(settings), 0o600))
 	join := c.addr(2379, 0) + "," + c.addr(2379, 1) + "," + c.addr(2379, 2)
-	c.flags = []string{"--compatibility", "mysql", "--config", config, "--join", join}
+	c.flags = []string{"--config", config, "--join", join}
 	nodes := []*process{c.launch(0), c.launch(1), c.launch(2)}
 	c.await(nodes...)
 	root := nodes[0].open(t)

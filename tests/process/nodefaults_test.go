@@ -125,7 +125,7 @@ func startFaultyNodes(t *testing.T, ownDisks bool, flags ...string) *faultyNodes
 	c := &faultyNodes{nodeCluster: newNodeCluster(t)}
 	c.filter = newPacketFilter(t, c.nodeCluster, nodes)
 	t.Cleanup(func() { require.NoError(t, nft("delete table inet scree")) })
-	c.flags = []string{"--compatibility", "mysql", "--join", c.addr(2379, 0) + "," + c.addr(2379, 1) + "," + c.addr(2379, 2)}
+	c.flags = []string{"--join", c.addr(2379, 0) + "," + c.addr(2379, 1) + "," + c.addr(2379, 2)}
 	c.flags = append(c.flags, flags...)
 	for i := range nodes {
 		if ownDisks {

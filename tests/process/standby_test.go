@@ -226,7 +226,7 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	s := &site{nodeCluster: newNodeCluster(t), nodes: make([]*process, 1)}
-	s.flags = []string{"--log-bin", "--compatibility", "mysql"}
+	s.flags = []string{"--log-bin"}
 	if *standbyNodes {
 		s.nodes = make([]*process, 3)
 		s.flags = append(s.flags, "--join", s.addr(2379, 0)+","+s.addr(2379, 1)+","+s.addr(2379, 2))

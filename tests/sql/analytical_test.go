@@ -100,7 +100,8 @@ func TestAnalyticalSQLOnThreeStores(t *testing.T) {
 	}
 	c := testcluster.Start(t, testcluster.Options{Stores: 3})
 	conn := loadAnalytical(t, c.Remote(), append(setup, "SPLIT TABLE t BETWEEN (0) AND (6000) REGIONS 6", "ANALYZE TABLE t"))
-	const explain = "EXPLAIN SELECT g, CORR(f, i), MAX_BY(b, u), APPROX_PERCENTILE(i, 5), SUM(i) FILTER (WHERE k) FROM t GROUP BY g"
+	const explain = "EXPLAIN FORMAT=ROW SELECT g, CORR(f, i), MAX_BY(b, u), APPROX_PERCENTILE(i, 5), " +
+		"SUM(i) FILTER (WHERE k) FROM t GROUP BY g"
 	plan := strings.Join(answers(t, conn, atGateway, []string{explain})[0], "\n")
 	require.Regexp(t, `cop\[.*funcs:corr.*funcs:max_by.*funcs:approx_percentile.*funcs:sum`, plan)
 	checkDuckDBCases(t, conn, atGateway, queries)

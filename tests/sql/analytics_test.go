@@ -51,7 +51,7 @@ func TestPlansByStatistics(t *testing.T) {
 	}
 	c.Exec("ANALYZE TABLE sale, item")
 	for query, plan := range plans {
-		got := answers(t, conn, "DO 1", []string{query, "EXPLAIN ANALYZE " + query})
+		got := answers(t, conn, "DO 1", []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query})
 		require.Equal(t, want[query], got[:1], query)
 		require.Regexp(t, plan, strings.Join(got[1], "\n"), query)
 	}

@@ -53,7 +53,7 @@ func TestBroadcastJoins(t *testing.T) {
 		atRoot[0][0][:6], atRoot[0][1][:6], atRoot[0][2][:6], atRoot[0][3][:6]})
 
 	for _, q := range queries {
-		joins, err := tpch.Rows(ctx, conn, "EXPLAIN ANALYZE "+q)
+		joins, err := tpch.Rows(ctx, conn, "EXPLAIN ANALYZE FORMAT=ROW "+q)
 		require.NoError(t, err)
 		text := strings.Join(joins, "\n")
 		require.Regexp(t, `HashJoin_\d+\t[\d.]+\t[1-9]\d*\tcop\[scree\]\t\tscree_task:\{.*tasks:4\}`, text, q)
@@ -94,12 +94,12 @@ func TestBroadcastWithoutRoom(t *testing.T) {
 	require.NoError(t, err)
 	defer conn.Close()
 	require.Equal(t, want, answers(t, conn, "SET tidb_opt_broadcast_join = ON", queries))
-	plan, err := tpch.Rows(ctx, conn, "EXPLAIN ANALYZE "+queries[0])
+	plan, err := tpch.Rows(ctx, conn, "EXPLAIN ANALYZE FORMAT=ROW "+queries[0])
 	require.NoError(t, err)
 	text := strings.Join(plan, "\n")
 	require.Regexp(t, `HashJoin_\d+\t[\d.]+\t0\tcop\[scree\]`, text, "the store has not joined")
 	require.Regexp(t, `Selection_\d+\(Probe\)\t[\d.]+\t4285\tcop\[scree\]`, text, "but filtered")
-	plan, err = tpch.Rows(ctx, conn, "EXPLAIN ANALYZE "+queries[2])
+	plan, err = tpch.Rows(ctx, conn, "EXPLAIN ANALYZE FORMAT=ROW "+queries[2])
 	require.NoError(t, err)
 	require.Regexp(t, `HashJoin_\d+\t[\d.]+\t[1-9]\d*\tcop\[scree\]`, strings.Join(plan, "\n"), "there is room for less")
 }

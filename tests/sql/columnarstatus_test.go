@@ -64,10 +64,10 @@ func TestColumnarStatus(t *testing.T) {
 			require.Equal(t, 10000, sum, plan)
 		}
 	}
-	requireAllRows(rows(conn, "EXPLAIN ANALYZE SELECT SUM(v) FROM t USE INDEX ()"), 1)
+	requireAllRows(rows(conn, "EXPLAIN ANALYZE FORMAT=ROW SELECT SUM(v) FROM t USE INDEX ()"), 1)
 	_, err = conn.ExecContext(t.Context(), "SET tidb_enforce_mpp = ON")
 	require.NoError(t, err)
-	plan := rows(conn, "EXPLAIN ANALYZE SELECT SUM(a.v) FROM t a USE INDEX (), t b USE INDEX () WHERE a.v = b.id + 1")
+	plan := rows(conn, "EXPLAIN ANALYZE FORMAT=ROW SELECT SUM(a.v) FROM t a USE INDEX (), t b USE INDEX () WHERE a.v = b.id + 1")
 	require.Contains(t, plan, "ExchangeSender")
 	requireAllRows(plan, 2)
 }

@@ -121,7 +121,8 @@ func TestColumnsAndTransfers(t *testing.T) {
 	}, 2*time.Minute, time.Millisecond)
 	conn, skipped := connect(t, c.DB, "CREATE DATABASE script"), regexp.MustCompile(`columns:\{rows:\d+, skipped:[1-9]\d*\}`)
 	require.Eventually(t, func() bool { // regions that have moved have their columns later
-		plan, err := tpch.Rows(context.Background(), conn, "EXPLAIN ANALYZE SELECT COUNT(*) FROM bank.accounts WHERE balance < -1000000")
+		plan, err := tpch.Rows(context.Background(), conn,
+			"EXPLAIN ANALYZE FORMAT=ROW SELECT COUNT(*) FROM bank.accounts WHERE balance < -1000000")
 		require.NoError(t, err)
 		return skipped.MatchString(strings.Join(plan, "\n"))
 	}, 2*time.Minute, 10*time.Millisecond)

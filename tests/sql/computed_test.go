@@ -221,7 +221,7 @@ func TestExpressionsFindIndexes(t *testing.T) {
 		"LOWER(s) = 'x'": "ks",
 		"CAST(JSON_UNQUOTE(JSON_EXTRACT(j, '$.n')) AS UNSIGNED) BETWEEN 3 AND 5": "kj",
 	} {
-		plan, err := tpch.Rows(context.Background(), conn, "EXPLAIN SELECT * FROM t FORCE INDEX ("+index+") WHERE "+condition)
+		plan, err := tpch.Rows(context.Background(), conn, "EXPLAIN FORMAT=ROW SELECT * FROM t FORCE INDEX ("+index+") WHERE "+condition)
 		require.NoError(t, err)
 		require.Contains(t, strings.Join(plan, "\n"), "IndexRangeScan", condition)
 	}

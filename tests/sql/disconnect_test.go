@@ -34,7 +34,7 @@ func TestDisconnect(t *testing.T) {
 		"user lock":       "SELECT GET_LOCK('taken', 1000)",
 		"row lock":        "UPDATE t SET v = 2 WHERE id = 1",
 		"DDL":             "ALTER TABLE t ADD COLUMN w INT",
-		"explain analyze": "EXPLAIN ANALYZE SELECT SLEEP(1000) FROM t",
+		"explain analyze": "EXPLAIN ANALYZE FORMAT=ROW SELECT SLEEP(1000) FROM t",
 	} {
 		t.Run(name, func(t *testing.T) {
 			client, hangUp := dial(t, c)

@@ -109,12 +109,12 @@ func TestExchangeWithLittleMemory(t *testing.T) {
 func testExchangeShares(t *testing.T, conn *sql.Conn) {
 	const query = "SELECT COUNT(*), SUM(r.i) FROM l JOIN r ON l.id + 0 = r.id + 0"
 	require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}))
-	awaitPlan(t, conn, "EXPLAIN "+query,
+	awaitPlan(t, conn, "EXPLAIN FORMAT=ROW "+query,
 		`ExchangeSender_\d+\(Build\)\t\S+\tcop\[scree\]\t\tExchangeType: HashPartition, Hash Cols: \[`)
 	joined := regexp.MustCompile(`HashJoin_\d+\t\S+\t1200\t.*stores:\{\d+: [1-9]\d* rows(; \d+: [1-9]\d* rows)+\}`)
 	sent := regexp.MustCompile(`ExchangeSender_\d+\S+\t\S+\t[1-9]\d*\t.*stores:\{\d+: [1-9]\d* rows, \S+ KB sent`)
 	require.Eventually(t, func() bool {
-		text := strings.Join(answers(t, conn, exchanged, []string{"EXPLAIN ANALYZE " + query})[0], "\n")
+		text := strings.Join(answers(t, conn, exchanged, []string{"EXPLAIN ANALYZE FORMAT=ROW " + query})[0], "\n")
 		return joined.MatchString(text) && len(sent.FindAllString(text, -1)) == 2
 	}, 2*time.Minute, 20*time.Millisecond, "several stores must take part in the join")
 }
@@ -160,7 +160,7 @@ func testExchangedKeys(t *testing.T, conn *sql.Conn) {
 	shared, joined := 0, regexp.MustCompile(`HashJoin\S*\t.*stores:\{`)
 	for seed := range queries {
 		query := exchangeQuery.Example(seed)
-		got := answers(t, conn, exchanged, []string{query, "EXPLAIN ANALYZE " + query})
+		got := answers(t, conn, exchanged, []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query})
 		require.Equal(t, answers(t, conn, atGateway, []string{query})[0], got[0], query)
 		if joined.MatchString(strings.Join(got[1], "\n")) {
 			shared++
@@ -180,7 +180,7 @@ func testExchangedGroups(t *testing.T, conn *sql.Conn) {
 			"ORDER BY few.n, l.w",
 	} {
 		require.Equal(t, answers(t, conn, atGateway, []string{query}), answers(t, conn, exchanged, []string{query}), query)
-		awaitPlan(t, conn, "EXPLAIN ANALYZE "+query, `HashAgg\S*\t\S+\t[1-9]\d*\tcop\[scree\]\t\t.*stores:\{`)
+		awaitPlan(t, conn, "EXPLAIN ANALYZE FORMAT=ROW "+query, `HashAgg\S*\t\S+\t[1-9]\d*\tcop\[scree\]\t\t.*stores:\{`)
 	}
 	// A partial count omits a row if any argument is NULL, not only the first.
 	counts := []string{"SELECT COUNT(DISTINCT id, i) FROM l", "SELECT t, COUNT(DISTINCT id + 1, u) FROM l GROUP BY t ORDER BY t"}
@@ -204,7 +204,7 @@ func testAnalyticalStages(t *testing.T, conn *sql.Conn) {
 		{"HashAgg", "SELECT MEDIAN(w), COUNT(DISTINCT u) FROM l"},
 	} {
 		require.Equal(t, answers(t, conn, atGateway, []string{c.query}), answers(t, conn, exchanged+lowered, []string{c.query}), c.query)
-		awaitPlan(t, conn, "EXPLAIN ANALYZE "+c.query, c.operator+`\S*\t\S+\t\d+\tcop\[scree\]\t\t.*stores:\{\d`)
+		awaitPlan(t, conn, "EXPLAIN ANALYZE FORMAT=ROW "+c.query, c.operator+`\S*\t\S+\t\d+\tcop\[scree\]\t\t.*stores:\{\d`)
 	}
 	others := []string{
 		"SELECT u, t, COUNT(*), AVG(d), MIN(id) FROM l GROUP BY u, t WITH ROLLUP ORDER BY GROUPING(u), GROUPING(t), u, t",

@@ -28,7 +28,7 @@ func testExchangedConcat(t *testing.T, conn *sql.Conn) {
 		"SELECT l.u, GROUP_CONCAT(r.t ORDER BY r.id) FROM l JOIN r ON l.id = r.id GROUP BY l.u ORDER BY l.u",
 	} {
 		compare(conn, query)
-		awaitPlan(t, conn, "EXPLAIN ANALYZE "+query, inStores)
+		awaitPlan(t, conn, "EXPLAIN ANALYZE FORMAT=ROW "+query, inStores)
 	}
 	compare(conn, "SELECT GROUP_CONCAT(id) FROM l WHERE i + d > 9999")
 	compare(conn, "SELECT u, GROUP_CONCAT(id) FROM (SELECT u, id FROM l ORDER BY -id LIMIT 4000) x GROUP BY u ORDER BY u")

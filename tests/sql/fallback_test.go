@@ -29,7 +29,7 @@ func TestFirstRowsGiveUp(t *testing.T) {
 	run := func(query string) (first, fallback []string) {
 		const disable = "SET scree_disabled_optimizations = "
 		want := answers(t, conn, disable+"'sort_elimination,batched_join,ordered_aggregation'", []string{query})
-		got := answers(t, conn, disable+"''", []string{query, "EXPLAIN ANALYZE " + query})
+		got := answers(t, conn, disable+"''", []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query})
 		require.Equal(t, want[0], got[0], query)
 		before, after, _ := strings.Cut(strings.Join(got[1], "\n"), "(Fallback)")
 		return strings.Split(before, "\n"), strings.Split(after, "\n")

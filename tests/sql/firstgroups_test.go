@@ -30,7 +30,7 @@ func TestFirstGroups(t *testing.T) {
 	lookedUp := regexp.MustCompile(`TableRowIDScan_\S+\t[\d.]+\t(\d+)\t`)
 	compare := func(query string) (plan []string) {
 		want := answers(t, conn, "SET scree_disabled_optimizations = 'ordered_aggregation'", []string{query})
-		got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE " + query})
+		got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query})
 		assert.Equal(t, want[0], got[0], query)
 		return got[1]
 	}
@@ -52,7 +52,7 @@ func TestFirstGroups(t *testing.T) {
 			assert.Less(t, sumOf(t, scannedRows, plan), 1000, "%s\n%s", query, strings.Join(plan, "\n"))
 		}
 		// Eager aggregation would group all of e before the join. It needs more rows unless the thresholds are off.
-		const page = "EXPLAIN ANALYZE SELECT u.id, SUM(v) FROM u JOIN e ON e.u = u.id GROUP BY u.id ORDER BY u.id LIMIT 3"
+		const page = "EXPLAIN ANALYZE FORMAT=ROW SELECT u.id, SUM(v) FROM u JOIN e ON e.u = u.id GROUP BY u.id ORDER BY u.id LIMIT 3"
 		plan := answers(t, conn, "SET scree_disabled_optimizations = 'size_thresholds'", []string{page})[0]
 		assert.Less(t, sumOf(t, scannedRows, plan), 1000, strings.Join(plan, "\n"))
 		// The first group has most rows, and HAVING rejects all groups. The index is not read to its end.

@@ -108,7 +108,7 @@ func TestFirstRowsOfSmallJoin(t *testing.T) {
 	sqltest.Exec(t, conn, // uncommitted, so that the tables have no statistics
 		"BEGIN", "INSERT INTO author VALUES (1, 'a1'), (2, 'a2')", "INSERT INTO ranking VALUES (7, 1), (8, 2)")
 	const query = "SELECT r.id FROM ranking r JOIN author a ON r.author = a.id WHERE a.name = 'a1' LIMIT 21"
-	plan, err := tpch.Rows(ctx, conn, "EXPLAIN "+query)
+	plan, err := tpch.Rows(ctx, conn, "EXPLAIN FORMAT=ROW "+query)
 	require.NoError(t, err)
 	require.Contains(t, fmt.Sprint(plan), "FirstRows")
 	rows, err := tpch.Rows(ctx, conn, query)

@@ -100,7 +100,7 @@ func TestIndexShortcuts(t *testing.T) {
 	} {
 		query := "SELECT n, (" + subquery + ") FROM tenants t ORDER BY n"
 		want := answers(t, conn, "SET scree_disabled_optimizations = 'batched_key_access'", []string{query})
-		got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE " + query})
+		got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query})
 		require.Equal(t, want[0], got[0], query)
 		require.LessOrEqual(t, sumOf(t, scanTasks, got[1]), 5, query)
 		require.LessOrEqual(t, sumOf(t, scannedRows, got[1]), 100, query)
@@ -113,7 +113,7 @@ func TestIndexShortcuts(t *testing.T) {
 			"partial_sort,ordered_in_list'", queries)
 		for i, query := range queries {
 			name := query[:min(len(query), 100)]
-			got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE " + query})
+			got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query})
 			require.Equal(t, want[i], got[0], name)
 			read := sumOf(t, scannedRows, got[1])
 			require.Positive(t, read, name)
@@ -136,7 +136,7 @@ func TestCorrelatedRangeSeeks(t *testing.T) {
 	defer conn.Close()
 	require.Eventually(t, func() bool {
 		c.WaitColumns()
-		plan := answers(t, conn, "DO 1", []string{"EXPLAIN ANALYZE SELECT SUM(id + v) FROM t"})[0]
+		plan := answers(t, conn, "DO 1", []string{"EXPLAIN ANALYZE FORMAT=ROW SELECT SUM(id + v) FROM t"})[0]
 		return strings.Contains(strings.Join(plan, ""), "columns:{rows:5000")
 	}, time.Minute, 10*time.Millisecond)
 	const outerRows, firstBatch = 10, 32
@@ -145,7 +145,7 @@ func TestCorrelatedRangeSeeks(t *testing.T) {
 		"SELECT id, (SELECT v FROM t WHERE id <= d.v * 999 ORDER BY id DESC LIMIT 1) FROM t d WHERE id < 10 ORDER BY id",
 	} {
 		want := answers(t, conn, "SET scree_disabled_optimizations = 'index_access'", []string{query})
-		got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE " + query})
+		got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query})
 		require.Equal(t, want[0], got[0], query)
 		require.LessOrEqual(t, sumOf(t, scannedRows, got[1]), outerRows*(1+firstBatch), "%s", got[1])
 	}
@@ -163,7 +163,7 @@ func TestSkipScanWithStaleStatistics(t *testing.T) {
 	require.NoError(t, err)
 	defer conn.Close()
 	const query = "SELECT COUNT(*) FROM t WHERE b = 7"
-	got := answers(t, conn, "DO 1", []string{query, "EXPLAIN " + query})
+	got := answers(t, conn, "DO 1", []string{query, "EXPLAIN FORMAT=ROW " + query})
 	require.Equal(t, []string{"301"}, got[0])
 	require.Contains(t, strings.Join(got[1], "\n"), "skip scan")
 }
@@ -199,7 +199,7 @@ func TestSeekingScans(t *testing.T) {
 		require.Less(t, keys, 2000)
 	})
 	t.Run("limit", func(t *testing.T) {
-		const query = "EXPLAIN SELECT id FROM x WHERE b = 7 LIMIT "
+		const query = "EXPLAIN FORMAT=ROW SELECT id FROM x WHERE b = 7 LIMIT "
 		got := answers(t, conn, "DO 1", []string{query + "1", query + "100"})
 		require.NotContains(t, strings.Join(got[0], "\n"), "skip scan")
 		require.Contains(t, strings.Join(got[1], "\n"), "skip scan")
@@ -240,7 +240,7 @@ func TestOffsetWithPredicateOnRows(t *testing.T) {
 	conn, err := c.DB.Conn(t.Context())
 	require.NoError(t, err)
 	defer conn.Close()
-	plan := answers(t, conn, "DO 1", []string{"EXPLAIN SELECT v FROM t WHERE ts > '2020-01-01' ORDER BY score LIMIT 500, 10"})[0]
+	plan := answers(t, conn, "DO 1", []string{"EXPLAIN FORMAT=ROW SELECT v FROM t WHERE ts > '2020-01-01' ORDER BY score LIMIT 500, 10"})[0]
 	require.NotContains(t, strings.Join(plan, "\n"), "IndexLookUp")
 }
 
@@ -259,7 +259,7 @@ func TestOffsetSkipsIndexEntries(t *testing.T) {
 		page, "SELECT FOUND_ROWS()",
 		"SELECT v FROM t FORCE INDEX (a) WHERE a > -10 ORDER BY a LIMIT 9, 5", "SELECT FOUND_ROWS()",
 		"SELECT v FROM (SELECT v FROM t ORDER BY a LIMIT 5) few LIMIT 4, 3",
-		byKey, "EXPLAIN ANALYZE " + page, "EXPLAIN ANALYZE " + byKey,
+		byKey, "EXPLAIN ANALYZE FORMAT=ROW " + page, "EXPLAIN ANALYZE FORMAT=ROW " + byKey,
 	})
 	require.Equal(t, [][]string{{"998", "996"}, {"502"}, {"0"}, {"10"}, {"1990"}, {"-910", "-911"}}, got[:6])
 	for _, plan := range got[6:] {
@@ -310,7 +310,7 @@ func TestLooseScanOfTimestamps(t *testing.T) {
 			for _, index := range []string{"up", "down"} {
 				query := "SELECT g, " + list + " FROM t USE INDEX (" + index + ") GROUP BY g ORDER BY g"
 				want := answers(t, conn, "SET scree_disabled_optimizations = 'loose_index_scan'", []string{query})
-				got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE " + query})
+				got := answers(t, conn, "SET scree_disabled_optimizations = ''", []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query})
 				require.Equal(t, want[0], got[0], "%s: %s", before, query)
 				require.Less(t, sumOf(t, scannedRows, got[1]), 800, "%s: %s", before, query)
 			}

@@ -71,7 +71,7 @@ func (s session) both(text string) outcome {
 }
 
 func (s session) inlines(text string) bool {
-	plan, err := s.query("EXPLAIN " + text)
+	plan, err := s.query("EXPLAIN FORMAT=ROW " + text)
 	require.NoError(s.t, err, text)
 	return !strings.Contains(strings.Join(plan.rows, "\n"), "stored function")
 }
@@ -122,7 +122,7 @@ func testValues(s session, _ *testcluster.Cluster) {
 	require.Contains(s.t, s.both("SELECT odd(n * 1e9) FROM t WHERE id = 2").err, "Out of range value for column 'x'")
 	require.Len(s.t, s.both("SELECT gross(price + 0.001) FROM t WHERE id = 1").warnings, 2)
 
-	plan := strings.Join(s.run("EXPLAIN SELECT SUM(tiny(n)) FROM t WHERE gross(price) > 1").rows, "\n")
+	plan := strings.Join(s.run("EXPLAIN FORMAT=ROW SELECT SUM(tiny(n)) FROM t WHERE gross(price) > 1").rows, "\n")
 	require.Regexp(s.t, `cop\[.*test\.tiny\(.*\n.*cop\[.*test\.gross\(`, plan)
 
 	// Parameters and results have their declared types in the interpreter, too. The values are MySQL's.

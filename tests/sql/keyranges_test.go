@@ -38,7 +38,7 @@ func TestKeyRangesOfAllTypes(t *testing.T) {
 		"k > 1000 LIMIT 1 FOR UPDATE SKIP LOCKED",
 	} {
 		query := "SELECT id, v FROM t WHERE " + where
-		got := answers(t, conn, "SET time_zone = 'Europe/Berlin'", []string{query, "EXPLAIN ANALYZE " + query})
+		got := answers(t, conn, "SET time_zone = 'Europe/Berlin'", []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query})
 		assert.NotEmpty(t, got[0], where)
 		assert.Less(t, sumOf(t, scannedRows, got[1]), 200, where)
 	}
@@ -53,7 +53,7 @@ func TestKeyRangesOfLikeInLargeTable(t *testing.T) {
 	conn, err := c.DB.Conn(t.Context())
 	require.NoError(t, err)
 	defer conn.Close()
-	plan := answers(t, conn, "ANALYZE TABLE t", []string{"EXPLAIN SELECT * FROM t WHERE name LIKE '8f14%'"})[0]
+	plan := answers(t, conn, "ANALYZE TABLE t", []string{"EXPLAIN FORMAT=ROW SELECT * FROM t WHERE name LIKE '8f14%'"})[0]
 	require.Contains(t, strings.Join(plan, "\n"), "IndexRangeScan")
 }
 
@@ -203,7 +203,7 @@ func TestPrefixIndexAmongEmptyStrings(t *testing.T) {
 	require.NoError(t, err)
 	defer conn.Close()
 	got := answers(t, conn, "ANALYZE TABLE t", []string{
-		"EXPLAIN SELECT * FROM t WHERE x = MD5(7)", "EXPLAIN SELECT * FROM t WHERE y = MD5(7)",
+		"EXPLAIN FORMAT=ROW SELECT * FROM t WHERE x = MD5(7)", "EXPLAIN FORMAT=ROW SELECT * FROM t WHERE y = MD5(7)",
 	})
 	require.NotContains(t, strings.Join(got[0], "\n"), "IndexRangeScan")
 	require.Contains(t, strings.Join(got[1], "\n"), "IndexRangeScan")

@@ -20,7 +20,7 @@ import (
 func requireAsScanned(t *testing.T, conn *sql.Conn, query string) (plan string) {
 	t.Helper()
 	byIndex := fmt.Sprintf(query, "FORCE INDEX (k)")
-	got := answers(t, conn, "DO 1", []string{fmt.Sprintf(query, "IGNORE INDEX (k)"), byIndex, "EXPLAIN ANALYZE " + byIndex})
+	got := answers(t, conn, "DO 1", []string{fmt.Sprintf(query, "IGNORE INDEX (k)"), byIndex, "EXPLAIN ANALYZE FORMAT=ROW " + byIndex})
 	require.NotEmpty(t, got[0], query)
 	slices.Sort(got[0])
 	slices.Sort(got[1])

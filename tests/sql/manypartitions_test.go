@@ -59,7 +59,7 @@ func TestOrderAcrossRangePartitions(t *testing.T) {
 	}
 	compare("DO 1")
 	for _, query := range ordered {
-		read, plan := 0, answers(t, conn, "DO 1", []string{"EXPLAIN ANALYZE " + query})[0]
+		read, plan := 0, answers(t, conn, "DO 1", []string{"EXPLAIN ANALYZE FORMAT=ROW " + query})[0]
 		for _, m := range scannedRows.FindAllStringSubmatch(strings.Join(plan, "\n"), -1) {
 			n, err := strconv.Atoi(m[1])
 			require.NoError(t, err)
@@ -96,7 +96,7 @@ func TestShortRangesPruneHashPartitions(t *testing.T) {
 		queries = append(queries, "SELECT COUNT(*) FROM "+table+" WHERE a < 2", "SELECT COUNT(*) FROM "+table+" WHERE a BETWEEN 1 AND 40")
 		want := answers(t, conn, "SET scree_disabled_optimizations = 'partition_pruning'", queries)
 		require.Equal(t, want, answers(t, conn, "SET scree_disabled_optimizations = ''", queries), def)
-		plan := answers(t, conn, "DO 1", []string{"EXPLAIN SELECT a FROM " + table + " WHERE a BETWEEN 253 AND 255"})
+		plan := answers(t, conn, "DO 1", []string{"EXPLAIN FORMAT=ROW SELECT a FROM " + table + " WHERE a BETWEEN 253 AND 255"})
 		read := readPartitions.FindStringSubmatch(strings.Join(plan[0], "\n"))
 		require.NotNil(t, read, plan)
 		require.Regexp(t, `^p\d+(,p\d+){0,2}$`, read[1], def)

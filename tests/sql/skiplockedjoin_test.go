@@ -37,7 +37,7 @@ func TestSkipLockedOverJoin(t *testing.T) {
 		{"SELECT id FROM jobs WHERE owner IN (SELECT id FROM owners WHERE active) ORDER BY id LIMIT 1 FOR UPDATE", "101"},
 	} {
 		query := q.query + " SKIP LOCKED"
-		got := answers(t, conn, "BEGIN PESSIMISTIC", []string{query, "EXPLAIN ANALYZE " + query, "ROLLBACK"})
+		got := answers(t, conn, "BEGIN PESSIMISTIC", []string{query, "EXPLAIN ANALYZE FORMAT=ROW " + query, "ROLLBACK"})
 		assert.Equal(t, q.want, strings.Join(got[0], " "), query)
 		assert.Less(t, sumOf(t, scannedRows, got[1]), 2500, "%s\n%s", query, strings.Join(got[1], "\n"))
 	}
@@ -50,13 +50,13 @@ func TestExplainAnalyzeLocksRows(t *testing.T) {
 	c.Exec("CREATE TABLE jobs (id INT PRIMARY KEY)", "INSERT INTO jobs VALUES (1), (2), (3), (4)")
 	const next = "SELECT id FROM jobs ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"
 	var got [][]string
-	for _, query := range []string{next, "EXPLAIN ANALYZE " + next, next} {
+	for _, query := range []string{next, "EXPLAIN ANALYZE FORMAT=ROW " + next, next} {
 		conn, err := c.DB.Conn(t.Context())
 		require.NoError(t, err)
 		defer conn.Close()
 		got = answers(t, conn, "BEGIN PESSIMISTIC", []string{query})
 	}
 	assert.Equal(t, []string{"3"}, got[0])
-	_, err := c.DB.ExecContext(t.Context(), "EXPLAIN ANALYZE SELECT id FROM jobs FOR UPDATE NOWAIT")
+	_, err := c.DB.ExecContext(t.Context(), "EXPLAIN ANALYZE FORMAT=ROW SELECT id FROM jobs FOR UPDATE NOWAIT")
 	require.ErrorContains(t, err, "3572")
 }

@@ -15,7 +15,7 @@ func testSpilledBytes(t *testing.T, conn *sql.Conn) {
 	const wide = "(SELECT id, u, CONCAT(id, REPEAT(s, 60)) x FROM l) y"
 	spilled := regexp.MustCompile(`(?m)^\P{L}*(\pL+)_\d+\S*\t\S+\t\d+\t(\pL+).*\t[\d.]+ (?:Bytes|KB|MB)$`)
 	spillers := func(settings, query string) (list []string) {
-		plan := answers(t, conn, settings, []string{"EXPLAIN ANALYZE " + query})[0]
+		plan := answers(t, conn, settings, []string{"EXPLAIN ANALYZE FORMAT=ROW " + query})[0]
 		for _, m := range spilled.FindAllStringSubmatch(strings.Join(plan, "\n"), -1) {
 			list = append(list, m[1]+" "+m[2])
 		}
@@ -32,7 +32,7 @@ func testSpilledBytes(t *testing.T, conn *sql.Conn) {
 		assert.Equal(t, []string{want}, spillers(settings+"1500000", query), query)
 	}
 	answers(t, conn, "SET scree_disabled_optimizations = '', tidb_mem_quota_query = DEFAULT", nil)
-	awaitPlan(t, conn, "EXPLAIN ANALYZE SELECT id, s, w, d, t FROM l ORDER BY s, w, id",
+	awaitPlan(t, conn, "EXPLAIN ANALYZE FORMAT=ROW SELECT id, s, w, d, t FROM l ORDER BY s, w, id",
 		`(?m)Sort\S*\t\S+\t5000\tcop\[scree\]\t.* KB$`)
 	awaitPlan(t, conn, "EXPLAIN ANALYZE FORMAT=TREE SELECT id, s, w, d, t FROM l ORDER BY s, w, id", `Sort.* \(spilled \S+ KB\)`)
 }

@@ -42,7 +42,7 @@ func TestSplitTableByClusteredKey(t *testing.T) {
 		{"INT UNSIGNED", "n", "BETWEEN (0, 0) AND (7, 9) REGIONS 3", []int{6, 4, 6}},
 		{"INT", "n", "BETWEEN (3, 0) AND (3, 4) REGIONS 2", []int{7, 9}},
 		{"VARCHAR(9) COLLATE utf8mb4_general_ci", "CHAR(97 + n)", "BY ('C', 2), ('f')", []int{5, 5, 6}},
-		{"VARCHAR(9)", "CHAR(97 + n)", "BETWEEN ('a') AND ('h') REGIONS 2", []int{8, 8}},
+		{"VARCHAR(9) COLLATE utf8mb4_bin", "CHAR(97 + n)", "BETWEEN ('a') AND ('h') REGIONS 2", []int{8, 8}},
 		{"DECIMAL(8,2)", "n", "BY (1, 2), (6.5)", []int{3, 11, 2}},
 		{"TIMESTAMP", "'2026-01-01' + INTERVAL n HOUR", "BY ('2026-01-01 01:00', 2)", []int{3, 13}},
 	} {

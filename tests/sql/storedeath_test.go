@@ -157,7 +157,7 @@ func TestQueriesSurviveStoreDeath(t *testing.T) {
 		"SELECT u, ROW_NUMBER() OVER (PARTITION BY u ORDER BY i) FROM r",
 		"SELECT id FROM r ORDER BY s, id",
 	}
-	awaitPlan(t, conn, "EXPLAIN ANALYZE "+exchanges[0], `stores:\{`)
+	awaitPlan(t, conn, "EXPLAIN ANALYZE FORMAT=ROW "+exchanges[0], `stores:\{`)
 	for _, query := range exchanges {
 		for _, d := range []*death{
 			{call: "RunStageTask", batches: 1}, {call: "RunSender", batches: never}, {call: "RunStageTask", batches: never, always: true},

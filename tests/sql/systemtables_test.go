@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/changes/changestest"
 	"github.com/scree-db/scree/tests/lib/sqltest"
@@ -75,7 +74,7 @@ func TestSystemColumns(t *testing.T) {
 	}
 	log := changestest.New([16]byte{1}, new(binlog.Writer))
 	log.Resolve(math.MaxUint64) // SHOW BINARY LOG STATUS waits for the log
-	cluster := testcluster.Start(t, testcluster.Options{Mode: compat.MySQL, Changes: log})
+	cluster := testcluster.Start(t, testcluster.Options{Changes: log})
 	ours := map[string][]string{}
 	for _, line := range systemColumns(t, cluster.DB) {
 		fields := strings.Split(strings.ToLower(line), "\t")
@@ -144,7 +143,7 @@ func TestSystemTextTypes(t *testing.T) {
 	if *judge != "" {
 		db = server(t)
 	} else {
-		db = testcluster.Start(t, testcluster.Options{Mode: compat.MySQL}).DB
+		db = testcluster.Start(t, testcluster.Options{}).DB
 	}
 	var exact []string
 	text := map[string]bool{}

@@ -24,7 +24,7 @@ func askPinned(t *testing.T, c *testcluster.Cluster) {
 		return rows
 	}
 	decisions := func(query string) (list []string) {
-		for _, row := range runTPCH("EXPLAIN " + query) {
+		for _, row := range runTPCH("EXPLAIN FORMAT=ROW " + query) {
 			if cells := strings.Split(row, "\t"); strings.HasPrefix(cells[3], "table:") {
 				list = append(list, cells[3])
 			} else if strings.Contains(cells[0], "IndexHashJoin") {

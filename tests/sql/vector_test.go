@@ -71,7 +71,7 @@ func TestVectorsOverTheProtocol(t *testing.T) {
 	}
 	require.True(t, sqltest.Value[bool](t, conn, "SELECT @@last_plan_from_cache"), "the plan depends on the length of the text")
 
-	plan, err := tpch.Rows(t.Context(), conn, "EXPLAIN "+strings.Replace(nearest, "?", "'[1,2]'", 1))
+	plan, err := tpch.Rows(t.Context(), conn, "EXPLAIN FORMAT=ROW "+strings.Replace(nearest, "?", "'[1,2]'", 1))
 	require.NoError(t, err)
 	require.Regexp(t, `TopN.*cop\[.*vec_distance_euclidean\(.*\[1,2\]`, strings.Join(plan, "\n"))
 

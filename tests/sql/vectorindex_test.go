@@ -196,7 +196,7 @@ var fewRowsRead = regexp.MustCompile(`columns:\{rows:\d{1,3}, .*row_store:\{rows
 
 // awaitIndex waits until a search reads few rows.
 func (m *vectorModel) awaitIndex() {
-	query := fmt.Sprintf("EXPLAIN ANALYZE SELECT id FROM t ORDER BY %s(e, x'%x') LIMIT 10", m.metric.function, m.vector())
+	query := fmt.Sprintf("EXPLAIN ANALYZE FORMAT=ROW SELECT id FROM t ORDER BY %s(e, x'%x') LIMIT 10", m.metric.function, m.vector())
 	require.Eventually(m, func() bool { return fewRowsRead.MatchString(m.text(query)) }, time.Minute, 20*time.Millisecond)
 }
 

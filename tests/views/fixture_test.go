@@ -132,7 +132,7 @@ var scannedTable = regexp.MustCompile(`table:(\w+)`)
 // scannedTables returns the tables and the stored rows of views that the plan of a query reads.
 func (s *session) scannedTables(text string) (names []string) {
 	s.t.Helper()
-	for _, match := range scannedTable.FindAllStringSubmatch(strings.Join(s.rows("EXPLAIN "+text), "\n"), -1) {
+	for _, match := range scannedTable.FindAllStringSubmatch(strings.Join(s.rows("EXPLAIN FORMAT=ROW "+text), "\n"), -1) {
 		names = append(names, match[1])
 	}
 	slices.Sort(names)

@@ -195,7 +195,7 @@ func joinLookups(t *testing.T, f *fixture) {
 			for _, hint := range []string{"", uncached} {
 				query := fmt.Sprintf("SELECT %s wanted.g, n FROM wanted %s w ON k = wanted.%s", hint, join, c.key)
 				s.expectStored("w", query, want...)
-				plan := strings.Join(s.rows("EXPLAIN ANALYZE "+query), "\n")
+				plan := strings.Join(s.rows("EXPLAIN ANALYZE FORMAT=ROW "+query), "\n")
 				assert.Regexp(t, `BatchScan_\d+\|[\d.]+\|2\|root\|table:w\|`, plan, "%s over %s", query, c.query)
 			}
 		}

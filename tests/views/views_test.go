@@ -289,7 +289,7 @@ func rewriting(t *testing.T, f *fixture) {
 	s.expectStored("v", "SELECT /*+ MV_REWRITE() */ COUNT(*), SUM(x) FROM t WHERE g = 99", "0|NULL")
 	s.expectQuery("ones", "SELECT MAX(id) FROM t WHERE x = 7 GROUP BY g", "9010")
 	s.expectStored("ones", "SELECT MAX(id) FROM t WHERE x = 1 GROUP BY g", "9008", "9009")
-	require.Contains(t, strings.Join(s.rows("EXPLAIN "+totals), "\n"), "table:v|")
+	require.Contains(t, strings.Join(s.rows("EXPLAIN FORMAT=ROW "+totals), "\n"), "table:v|")
 	for _, format := range []string{"tree", "json", "traditional", "tidb_json"} {
 		require.NotEmpty(t, s.rows("EXPLAIN FORMAT = '"+format+"' SELECT /*+ SET_VAR(time_zone = 'UTC') */ * FROM v"))
 	}
@@ -319,7 +319,7 @@ func lookups(t *testing.T, f *fixture) {
 		for condition, want := range counts {
 			query := "SELECT SUM(n) FROM w WHERE c " + condition
 			s.expectStored("w", query, want)
-			assert.Contains(t, strings.Join(s.rows("EXPLAIN "+query), "\n"), "TableRangeScan", "%s %s", key, condition)
+			assert.Contains(t, strings.Join(s.rows("EXPLAIN FORMAT=ROW "+query), "\n"), "TableRangeScan", "%s %s", key, condition)
 		}
 	}
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// The compatibility settings are part of the schema, so they reach all gateways and backups as a table does. A key is missing if
-// its setting has the zero value.
+// The compatibility settings are part of the schema, so they reach all gateways and backups as a table does. Without keys, a
+// cluster has the mode None.
 
 func readCompatibility(ctx context.Context, txn Txn, s *schema.Snapshot) error {
 	values, err := batchGet(ctx, txn, [][]byte{collateKey, compatibilityKey})
 	if err != nil {
 		return err
 	}
-	s.Compatibility = compat.Settings{MySQLCollations: string(values[string(collateKey)]) == schema.LikeMySQL}
+	s.Compatibility = compat.Settings{Mode: compat.None, MySQLCollations: string(values[string(collateKey)]) == schema.LikeMySQL}
 	if name := values[string(compatibilityKey)]; name != nil {
 		s.Compatibility.Mode, err = compat.Parse(string(name))
 	}

@@ -22,10 +22,10 @@ type Mode uint8
 
 // The modes.
 const (
-	// None is the behaviour of releases before 0.6.0: version 8.0.11 with TiDB's defaults.
-	None Mode = iota
 	// MySQL is the behaviour of MySQL 8.4.
-	MySQL
+	MySQL Mode = iota
+	// None is the behaviour of releases before 0.6.0: version 8.0.11 with TiDB's defaults.
+	None
 )
 
 // Variable is the system variable that has the name of the mode.
@@ -97,7 +97,7 @@ func (m Mode) CommentVersion() (version int, limited bool) {
 	return mysqlCommentVersion, m.Has(LimitsComments)
 }
 
-// The IDs of utf8mb4_bin and mysqlCollation.
+// The IDs of utf8mb4_bin and DefaultCollation.
 const binaryCollationID, mysqlCollationID = 46, 255
 
 // GreetingCollation returns the ID of the collation that the handshake announces. Some clients adopt it for their connection.

@@ -1,7 +1,7 @@
 package compat
 
-// mysqlCollation is MySQL's default collation of utf8mb4.
-const mysqlCollation = "utf8mb4_0900_ai_ci"
+// DefaultCollation is MySQL's default collation of utf8mb4.
+const DefaultCollation = "utf8mb4_0900_ai_ci"
 
 // Settings are what a cluster stores about its compatibility.
 type Settings struct {
@@ -16,7 +16,7 @@ func (s Settings) HasMySQLCollations() bool { return s.MySQLCollations || s.Mode
 // Collation returns the default collation of utf8mb4.
 func (s Settings) Collation() string {
 	if s.HasMySQLCollations() {
-		return mysqlCollation
+		return DefaultCollation
 	}
 	return "utf8mb4_bin"
 }
@@ -25,14 +25,14 @@ func (s Settings) Collation() string {
 // defaults. number and release are the arguments of Mode.Version.
 func (s Settings) Defaults(number, release string) map[string]string {
 	vars := map[string]string{Variable: s.Mode.String(), "version": s.Mode.Version(number, release), "innodb_version": s.Mode.number()}
-	if s.HasMySQLCollations() {
-		vars["scree_default_collations"] = "mysql"
+	if !s.HasMySQLCollations() {
+		vars["scree_default_collations"] = "binary"
 		for _, name := range []string{"default_collation_for_utf8mb4", "collation_server", "collation_database", "collation_connection"} {
-			vars[name] = mysqlCollation
+			vars[name] = s.Collation()
 		}
 	}
-	if s.Mode.Has(ExplainsAsMySQL) {
-		vars["explain_format"] = "TRADITIONAL"
+	if !s.Mode.Has(ExplainsAsMySQL) {
+		vars["explain_format"] = "ROW"
 	}
 	return vars
 }

@@ -1,6 +1,7 @@
 package flightsql_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -25,8 +26,8 @@ func TestParametersKeepTheirTypes(t *testing.T) {
 		typ               arrow.DataType
 		value, expr, want string
 	}{
-		{decimal, `"0.25"`, "1234567890123456.78 - ?", "1234567890123456.53"},
-		{wide, `"10"`, "GREATEST(9.00, ?)", "10.00"},
+		{decimal, `"0.25"`, "1234567890123456.78 - ?", "1234567890123456.53" + strings.Repeat("0", 28)},
+		{wide, `"10"`, "GREATEST(9.00, ?)", "10." + strings.Repeat("0", 30)},
 		{decimal, `"1.5"`, "JSON_OBJECT('p', ?)", `{"p": 1.50}`},
 		{&arrow.Decimal128Type{Precision: 38, Scale: 33}, `"0.000000000000000000000000000000999"`, "?",
 			"0.000000000000000000000000000000999"},
@@ -34,10 +35,10 @@ func TestParametersKeepTheirTypes(t *testing.T) {
 		{decimal, `null`, "? IS NULL", "1"},
 		{times.Date32, `"2024-02-29"`, "? + 0", "20240229"},
 		{times.Time32s, `"10:11:12"`, "CAST(? AS DATE) = CURDATE()", "1"},
-		{times.Time64ns, `"23:59:59.999999999"`, "?", "24:00:00"},
+		{times.Time64ns, `"23:59:59.999999999"`, "?", "24:00:00.000000"},
 		{times.Duration_ns, `-1500`, "?", "-00:00:00.000002"},
 		{stamp, `"2024-02-29 12:00:20.999999999"`, "? + 0", "20240229120021"},
-		{stamp, `"2024-02-29 12:00:20.5"`, "?", "2024-02-29 12:00:20.5"},
+		{stamp, `"2024-02-29 12:00:20.5"`, "?", "2024-02-29 12:00:20.500000"},
 		{times.Timestamp_ns, `"2024-02-29 12:00:20.999999999"`, "?", "2024-02-29 12:00:21+00:00"},
 		{binary, `"/wA="`, "CHARSET(?)", "binary"},
 	} {

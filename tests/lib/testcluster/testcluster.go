@@ -42,8 +42,9 @@ type Options struct {
 	Stores int
 	Raft   raftstore.Config
 	GC     garbage.Options
-	Mode   compat.Mode
 	GCTick time.Duration // see sqlserver.Config
+	// Compatibility has the settings of a new cluster.
+	Compatibility compat.Settings
 	// ColumnsRowsMin is how many rows a scan must read for a store to copy them by columns, see replicas.Options.
 	ColumnsRowsMin int64
 	// Memory is what all statements draw on, in the gateway and in the stores; with it, they use files where there is too little.
@@ -115,7 +116,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	}
 	g, err := sqlgateway.Start(nodes, sqlserver.Config{
 		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", GCTick: o.GCTick, Changes: o.Changes, Memory: o.Memory,
-		Compatibility: compat.Settings{Mode: o.Mode}, LocalBackfill: o.LocalBackfill, LogBin: o.LogBin, Files: files,
+		Compatibility: o.Compatibility, LocalBackfill: o.LocalBackfill, LogBin: o.LogBin, Files: files,
 	})
 	require.NoError(t, err)
 	c := &Cluster{t: t, options: options, Nodes: nodes, Client: g.Client, Etcd: g.Config.Etcd, Gateway: g.SQL, gateway: g, files: files}
