@@ -163,6 +163,7 @@ func (f *ctlFlags) run(cmd *cobra.Command, args []string, do ctlAction) error {
 	if f.limit <= 0 {
 		f.limit = math.MaxInt
 	}
+	f.cluster.anyVersion = true
 	return f.cluster.use(cmd.Context(), func(ctx context.Context, c connection) error {
 		a := &ctl.Admin{KV: c.kv, PD: c.pd, Dialer: c.dialer, Instances: instances.New(c.pd, c.secure)}
 		a.Notify = func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) }

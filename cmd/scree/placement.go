@@ -26,6 +26,8 @@ const pdFailoverTimeout = 20 * time.Second
 type clusterFlags struct {
 	pd    string // addresses with commas between them
 	files certificate.Files
+	// anyVersion is pdclient.Options.AnyVersion.
+	anyVersion bool
 }
 
 func (f *clusterFlags) add(flags *pflag.FlagSet) {
@@ -43,7 +45,7 @@ func (f *clusterFlags) connect(ctx context.Context, secure *certificate.Mutual) 
 	}
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	pd, err := pdclient.Connect(limited, strings.Split(f.pd, ","), pdclient.Options{TLS: secure})
+	pd, err := pdclient.Connect(limited, strings.Split(f.pd, ","), pdclient.Options{TLS: secure, AnyVersion: f.anyVersion})
 	if err != nil && ctx.Err() == nil && limited.Err() != nil {
 		hint := ""
 		if secure == nil {

@@ -45,6 +45,8 @@ type Options struct {
 	Driver string
 	// Outdated, if not nil, is called whenever the client finds that the cluster needs another release. It must not block.
 	Outdated func(error)
+	// AnyVersion accepts a cluster below feature.Floor. It is for operators, who inspect and finalize such a cluster.
+	AnyVersion bool
 }
 
 // Client is safe for concurrent use.
@@ -59,6 +61,7 @@ type Client struct {
 	features   *feature.Gate
 	outdated   func(error)
 	belowFloor atomic.Bool // see checkFloor
+	anyVersion bool
 	http       *http.Client
 	log        *slog.Logger
 	latest     atomic.Uint64 // the greatest timestamp returned
@@ -90,7 +93,7 @@ func Connect(ctx context.Context, addrs []string, o Options) (*Client, error) {
 		tls: o.TLS, router: links, ts: o.TS, driver: o.Driver, http: newHTTPClient(o.TLS, links), log: o.Logger, opened: time.Now(),
 	}
 	links.SetSlow(c.isSlowAddress)
-	c.features, c.outdated = feature.NewGate(0, c.refreshVersion), o.Outdated
+	c.features, c.outdated, c.anyVersion = feature.NewGate(0, c.refreshVersion), o.Outdated, o.AnyVersion
 	codec := grpc.WithDefaultCallOptions(grpc.ForceCodecV2(channel.Codec()))
 	c.dial = []grpc.DialOption{grpc.WithTransportCredentials(o.TLS.Credentials()), channel.ConnectParams(), codec}
 	lib, err := c.openPatiently(ctx, addrs)

@@ -33,7 +33,7 @@ func (c *Client) awaitVersion(ctx context.Context) error {
 
 // checkFloor fails once a leader has had a cluster version below the floor.
 func (c *Client) checkFloor() error {
-	if c.belowFloor.Load() {
+	if c.belowFloor.Load() && !c.anyVersion {
 		return fmt.Errorf("the placement driver that leads has an older cluster version: %w", feature.ErrBelowFloor)
 	}
 	return nil
