@@ -327,7 +327,7 @@ judge: ## functions and whole queries against MySQL 9.7: make judge JUDGE='root@
 	$(GO) test ./tests/judge -count 1 -timeout 2h -v -skip 'TestRecorded|$(OF_MODE)' -judge '$(JUDGE)'
 	$(GO) test ./tests/sql -count 1 -timeout 1h -run TestKeys -tables 100 -judge '$(JUDGE)'
 
-judge-mode: ## MySQL mode against MySQL 8.4 with utf8mb4 as its default: make judge-mode JUDGE='root@tcp(127.0.0.1:3306)/' SEED=7
+judge-mode: ## statements and variables against MySQL 8.4 with utf8mb4 as its default: make judge-mode JUDGE='root@tcp(127.0.0.1:3306)/' SEED=7
 	$(GO) test ./tests/judge -count 1 -timeout 2h -v -run '$(OF_MODE)' -judge '$(JUDGE)' $(if $(SEED),-seed $(SEED))
 
 judge-coverage: ## the functions of the gateway that the recorded answers of MySQL reach least; bin/judge.cover has their lines

@@ -49,9 +49,10 @@ func storeFlags(flags *pflag.FlagSet) {
 
 // compatibilityFlags are of commands that run a gateway.
 func compatibilityFlags(flags *pflag.FlagSet) {
-	flags.String("compatibility", process.DefaultConfig().Compatibility, "behaviour of a new cluster: none, or mysql for that of MySQL 8.4")
-	flags.String("server-version", "", "version of MySQL to report, such as 8.0.36 (default: 8.4.0 with MySQL compatibility, or 8.0.11)")
-	flags.String("default-collations", process.DefaultConfig().DefaultCollations, "default collations of a new cluster: binary, or mysql for those of MySQL")
+	flags.String("compatibility", "",
+		"default collations and EXPLAIN columns of a new cluster: mysql, or none for TiDB's (default: mysql)")
+	flags.String("server-version", "", "version of MySQL to report, such as 8.0.36 (default: 8.4.0)")
+	flags.String("default-collations", "", "default collations of a new cluster: mysql or binary (default: those of --compatibility)")
 }
 
 // configure is the file's configuration, if there is one, with flags over it.
@@ -95,9 +96,6 @@ func configure(cmd *cobra.Command, file string) (c process.Config, err error) {
 		if flags.Changed(name) {
 			err = errors.Join(err, set())
 		}
-	}
-	if flags.Changed("default-collations") {
-		err = errors.Join(err, c.CheckCollations())
 	}
 	if err = errors.Join(err, c.Check()); err == nil && flags.Changed("memory-limit") {
 		err = c.SetMemoryLimit(flags.Lookup("memory-limit").Value.String())

@@ -179,7 +179,7 @@ func (c *Converter) enumSet(f *Target, d datum.Datum, src *tipb.FieldType) (datu
 }
 
 // parseElements returns the number of an ENUM or SET for its text, which has the type src. A binary string is read in the column's
-// character set, as in MySQL, and otherwise as UTF-8, which binary dumps have outside MySQL mode.
+// character set, as in MySQL, and otherwise as UTF-8, which the binary dumps of earlier releases may have.
 func (f *Target) parseElements(text []byte, src *tipb.FieldType) (n uint64, ok bool) {
 	if set := nonUTF8Charset(f.ft); set != nil && isBinaryString(src) {
 		if decoded, valid := set.AppendDecoded(nil, text); valid {

@@ -3,7 +3,7 @@ package expr
 import "github.com/scree-db/scree/codec/dag"
 
 // The differences between TiKV's functions and MySQL's, for Context.has. One flag selects MySQL's side of all of them. Gateways set
-// it in every compatibility mode, and a client that sends its own DAG requests has TiKV's side unless it does.
+// it, and a client that sends its own DAG requests has TiKV's side unless it does.
 const (
 	mysqlRejections    = dag.FlagMySQLErrors // an argument without a result fails a strict write; see Context.rejected
 	mysqlCastRange                           // a number beyond the DECIMAL of a cast has MySQL's error

@@ -18,7 +18,6 @@ import (
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/engine"
@@ -32,9 +31,9 @@ type Config struct {
 	AdvertiseHost string `toml:"advertise-host"`
 	PortOffset    int    `toml:"port-offset"`
 	Stores        int    `toml:"stores"`
-	// Compatibility is the name of a new cluster's mode; see package compat.
+	// Compatibility names the preset of a new cluster's settings, see compat.Preset; empty: MySQL's.
 	Compatibility string `toml:"compatibility"`
-	// ServerVersion is the version of MySQL that a gateway reports; empty: that of the cluster's mode.
+	// ServerVersion is the version of MySQL that a gateway reports; empty: compat.Number.
 	ServerVersion string `toml:"server-version"`
 	// DefaultCollations is of a new cluster: binary, or mysql; empty: those of Compatibility.
 	DefaultCollations string `toml:"default-collations"`
@@ -180,7 +179,7 @@ type columnarConfig struct {
 // DefaultConfig is what holds where neither file nor flags say otherwise. Zeros are derived at start.
 func DefaultConfig() Config {
 	return Config{
-		DataDir: "./scree-data", Host: "127.0.0.1", Stores: 1, Compatibility: compat.MySQL.String(),
+		DataDir: "./scree-data", Host: "127.0.0.1", Stores: 1,
 		GracefulWait: seconds(15), FlightSQL: true,
 		Log: logConfig{
 			Level: "info", SlowQueryFile: "scree-slow.log", SlowThreshold: Duration(insight.DefaultSlowAfter), SlowQueryFileSize: 64 << 20,
@@ -228,9 +227,6 @@ func LoadConfig(path string, c Config) (Config, error) {
 		return c, fmt.Errorf("configuration %s: unknown key %s", path, strings.Join(names, ", "))
 	}
 	c.Raft.complete(meta)
-	if meta.IsDefined("default-collations") {
-		return c, c.CheckCollations()
-	}
 	return c, nil
 }
 

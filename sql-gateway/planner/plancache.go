@@ -42,7 +42,7 @@ type Reusable struct {
 
 // commonVars are the system variables that nearly all plans depend on. They are compared as settings, without a look-up by name.
 var commonVars = [...]sysvar.Frequent{
-	sysvar.CollationConnection, sysvar.OptimizerSwitch, sysvar.ScreeCompatibility, sysvar.SQLMode, sysvar.TiDBOptUseInvisibleIndexes,
+	sysvar.CollationConnection, sysvar.OptimizerSwitch, sysvar.SQLMode, sysvar.TiDBOptUseInvisibleIndexes,
 }
 
 // SessionVars is implemented by the scalar.Vars of a session. What SysVar returns for the session's value of one of commonVars must

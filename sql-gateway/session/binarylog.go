@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
@@ -51,7 +52,7 @@ func (s *Session) DumpBinaryLog(ctx context.Context, req *wire.DumpRequest, w *w
 // logSource returns the server identity that binary log events carry. Readers derive the format of events from the version, so it
 // does not follow server-version.
 func (g *Gateway) logSource() binlog.Source {
-	out := binlog.Source{Server: uint32(g.Globals.Int("server_id")), Version: g.Compatibility().Version("", g.Release)}
+	out := binlog.Source{Server: uint32(g.Globals.Int("server_id")), Version: compat.Version("", g.Release)}
 	if log := g.Changes; log != nil {
 		out.UUID = log.UUID()
 	}

@@ -1,13 +1,10 @@
 package session
 
 import (
-	"cmp"
-
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -46,11 +43,6 @@ type charsetCache struct {
 
 // VectorsAsText implements wire.Session.
 func (s *Session) VectorsAsText() bool { return s.vars.At(sysvar.ScreeVectorsAsText).On }
-
-// ResultsInOwnCharsets implements wire.Session.
-func (s *Session) ResultsInOwnCharsets() bool {
-	return s.vars.Compatibility().Has(compat.RecodesBinaryNames)
-}
 
 // ResultCollation implements wire.Session.
 func (s *Session) ResultCollation() uint16 {
@@ -96,18 +88,17 @@ func (s *Session) fromClient(text string) string {
 // the client's and the connection's character sets is binary, and the other is not UTF-8.
 func (s *Session) checkDecodable(text, connection string) error {
 	client := s.vars.At(sysvar.CharacterSetClient).Text
-	if (client == "binary") == (connection == "binary") || isUTF8(client) || isUTF8(connection) ||
-		!s.vars.Compatibility().Has(compat.RefusesUndecodable) || syntax.IsASCII(text) {
+	if (client == "binary") == (connection == "binary") || isUTF8(client) || isUTF8(connection) || syntax.IsASCII(text) {
 		return nil
 	}
 	return sqlerr.NotSupported("non-ASCII text with character_set_client = %s, character_set_connection = %s", client, connection)
 }
 
 // paramsFromClient converts the text parameters of a prepared statement to UTF-8, in place. Their types get the character set of
-// the statement, in which a binary column stores them. In MySQL mode, those of a binary client are bytes.
+// the statement, in which a binary column stores them. Those of a binary client are bytes.
 func (p *prepared) paramsFromClient(params []wire.Param) {
-	set, client, collation := p.s.clientCharset(), p.s.vars.At(sysvar.CharacterSetClient).Text, p.pinnedCollation()
-	if set == nil && (collation == "" || isUTF8(client) && isUTF8(collation)) {
+	set, client, collation := p.s.clientCharset(), p.s.vars.At(sysvar.CharacterSetClient).Text, p.kept.key.collation
+	if set == nil && isUTF8(client) && isUTF8(collation) {
 		return
 	}
 	for i, param := range params {
@@ -122,22 +113,13 @@ func (p *prepared) paramsFromClient(params []wire.Param) {
 			text, _ := set.AppendDecoded(nil, param.Value.Bytes())
 			param.Value = datum.NewBytes(text)
 		}
-		params[i] = inCharsetOf(cmp.Or(collation, p.s.vars.At(sysvar.CollationConnection).Text), param)
+		params[i] = inCharsetOf(collation, param)
 	}
-}
-
-// pinnedCollation returns the connection's collation at preparation, which the statement keeps in MySQL mode. Otherwise
-// it returns "".
-func (p *prepared) pinnedCollation() string {
-	if !p.s.vars.Compatibility().Has(compat.PinsCollation) {
-		return ""
-	}
-	return p.kept.key.collation
 }
 
 // inCharsetOf gives a text parameter the character set of a collation, if that has all its characters.
 func inCharsetOf(collation string, p wire.Param) wire.Param {
-	if collation == "" || p.Value.Kind() != datum.Bytes || !schema.HasCollation(p.Type) {
+	if p.Value.Kind() != datum.Bytes || !schema.HasCollation(p.Type) {
 		return p
 	}
 	co, err := value.CollationByName(collation)
@@ -158,10 +140,10 @@ func (s *Session) nameFromClient(name string) string {
 	return name
 }
 
-// statementText returns a variable as the text of a statement. In MySQL mode, a binary connection takes its bytes.
+// statementText returns a variable as the text of a statement. A binary connection takes its bytes.
 func (s *Session) statementText(v userVar) string {
 	text := v.val.AppendText(nil, v.ft)
-	if s.vars.At(sysvar.CollationConnection).Text == "binary" && s.vars.Compatibility().Has(compat.RecodesBinaryNames) {
+	if s.vars.At(sysvar.CollationConnection).Text == "binary" {
 		if set := charset.Find(v.ft.GetCharset()); set != nil && !set.Native() {
 			text, _ = set.AppendEncoded(nil, text)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
@@ -99,7 +100,7 @@ func (e command) prepare(stmt *ast.PrepareStmt) error {
 		}
 		text = s.statementText(v)
 	}
-	name := s.foldName(stmt.Name)
+	name := compat.FoldName(stmt.Name)
 	delete(s.prepared, name)
 	p, err := s.prepare(e.ctx, text)
 	if err == nil {
@@ -113,7 +114,7 @@ func (e command) deallocate(stmt *ast.DeallocateStmt) error {
 	if _, err := e.s.findPrepared(stmt.Name, "DEALLOCATE PREPARE"); err != nil {
 		return err
 	}
-	delete(e.s.prepared, e.s.foldName(stmt.Name))
+	delete(e.s.prepared, compat.FoldName(stmt.Name))
 	return nil
 }
 

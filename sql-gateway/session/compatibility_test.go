@@ -35,9 +35,9 @@ func TestLaterCommentsAreSkipped(t *testing.T) {
 	require.Equal(t, 2, n)
 }
 
-// A change of the mode reaches the new sessions of all gateways at once. Open sessions and existing definitions keep what they
-// have, although the sessions share cached plans.
-func TestAdoptCompatibility(t *testing.T) {
+// A change of the default collations reaches the new sessions of all gateways at once. Open sessions and existing definitions keep
+// what they have, although the sessions share cached plans.
+func TestDefaultCollations(t *testing.T) {
 	parallel(t)
 	other := secondGateway(t)
 	session := func(s *Server) *sql.Conn {
@@ -48,45 +48,49 @@ func TestAdoptCompatibility(t *testing.T) {
 		cleanup(t, func() { require.NoError(t, errors.Join(conn.Close(), db.Close())) })
 		return conn
 	}
-	const none = "8.0.11-Scree-test | none | utf8mb4_bin | ROW"
-	const mysqlMode = "8.4.0-Scree-test | mysql | utf8mb4_0900_ai_ci | TRADITIONAL"
-	state := func(conn *sql.Conn) string {
-		return printed(conn, "SELECT VERSION(), @@scree_compatibility, @@collation_server, @@explain_format")
+	const (
+		state = "SELECT @@scree_default_collations, @@collation_server, COLLATION(CONVERT('a' USING latin1))"
+		text  = `CONCAT_WS(' ', COLLATION(CONVERT('a' USING latin1)), COLLATION(_utf8mb4'a'), COLLATION(USER()), COLLATION(UUID()),
+			COLLATION(CAST('a' AS CHAR CHARACTER SET ascii)))`
+	)
+	// define returns a query of the objects that it creates.
+	define := func(conn *sql.Conn, n string) string {
+		do(t, conn, "CREATE VIEW v"+n+" AS SELECT "+text+" c",
+			"CREATE FUNCTION f"+n+"(s CHAR(1) CHARSET latin1) RETURNS TEXT NO SQL RETURN CONCAT(COLLATION(s), ' ', "+text+")",
+			"CREATE FUNCTION inlined"+n+"(s CHAR(1)) RETURNS INT DETERMINISTIC RETURN CONVERT(s USING latin1) = _latin1'A'",
+			"CREATE TABLE t"+n+" (c TEXT)", "CREATE TRIGGER g"+n+" BEFORE INSERT ON t"+n+" FOR EACH ROW SET NEW.c = "+text)
+		return strings.ReplaceAll("SELECT c, f#('a'), inlined#('a'), (SELECT GROUP_CONCAT(DISTINCT c) FROM t#) FROM v#", "#", n)
 	}
-	old := session(other)
-	for _, text := range []string{
-		"CREATE TABLE t (s VARCHAR(5) CHARSET utf8 PRIMARY KEY, g INT AS (CONVERT(s USING latin1) = 'A'), KEY (g))",
-		"INSERT INTO t (s) VALUES ('a'), ('A')",
-		"CREATE FUNCTION f(s CHAR(1) CHARSET latin1) RETURNS INT DETERMINISTIC RETURN (s = 'A') /*!90000 + 10 */",
-	} {
-		require.Equal(t, "ok", printed(old, text))
+	caseless := session(other)
+	first := define(caseless, "1")
+	do(t, session(serverOf(t)), "SET GLOBAL scree_default_collations = 'binary'")
+	binary := session(other)
+	second := define(binary, "2")
+	do(t, binary, "SET GLOBAL default_collation_for_utf8mb4 = utf8mb4_general_ci")
+	for _, conn := range []*sql.Conn{caseless, binary, session(other), caseless} {
+		do(t, conn, "INSERT INTO t1 VALUES ()", "INSERT INTO t2 VALUES ()")
+		want := "latin1_swedish_ci utf8mb4_0900_ai_ci utf8mb3_general_ci utf8mb3_general_ci ascii_general_ci"
+		require.Equal(t, want+" | latin1_swedish_ci "+want+" | 1 | "+want, printed(conn, first))
+		want = "latin1_bin utf8mb4_general_ci utf8mb4_general_ci utf8mb4_general_ci ascii_bin" // the connection's are general_ci
+		require.Equal(t, want+" | latin1_bin "+want+" | 0 | "+want, printed(conn, second))
 	}
-	require.Equal(t, "ok", printed(session(serverOf(t)), "SET GLOBAL scree_compatibility = 'mysql'"))
-	adopted := session(other)
-	require.Equal(t, none, state(old))
-	require.Equal(t, "mysql", printed(old, "SELECT @@global.scree_compatibility"))
-	require.Equal(t, mysqlMode, state(adopted))
-	require.Equal(t, mysqlMode, state(session(serverOf(t))))
-	for range 3 {
-		const query = "SELECT s, g, COLLATION(s), f(s) FROM t WHERE s = 'a'"
-		require.Equal(t, "a | 0 | utf8_bin | 10", printed(old, query))
-		require.Equal(t, "a | 0 | utf8mb3_bin | 10", printed(adopted, query))
-	}
-	require.Equal(t, "ok", printed(adopted, "ADMIN CHECK TABLE t"))
+	require.Equal(t, "mysql | utf8mb4_0900_ai_ci | latin1_swedish_ci", printed(caseless, state))
+	require.Equal(t, "binary | utf8mb4_bin | latin1_bin", printed(binary, state))
 
-	cfg := other.cfg
-	cfg.GatewayID, cfg.ServerVersion = "later", "9.1.0"
-	require.Equal(t, strings.Replace(mysqlMode, "8.4.0", "9.1.0", 1), state(session(startGateway(t, cfg))))
+	do(t, binary, "CREATE TABLE dumped (a INT) COLLATE latin1_swedish_ci")
+	require.Contains(t, printed(binary, "SHOW CREATE TABLE dumped"), "CHARSET=latin1 COLLATE=latin1_swedish_ci")
+	require.NotContains(t, printed(caseless, "SHOW CREATE TABLE dumped"), "COLLATE")
 
-	require.Equal(t, "ok", printed(adopted, "SET GLOBAL scree_compatibility = DEFAULT"))
-	require.Equal(t, none, state(session(serverOf(t))))
-	require.Equal(t, mysqlMode, state(adopted))
+	do(t, binary, "SET GLOBAL scree_default_collations = DEFAULT")
+	require.Equal(t, "mysql | utf8mb4_0900_ai_ci | latin1_swedish_ci", printed(session(serverOf(t)), state))
 	for text, code := range map[string]uint16{
-		"SET scree_compatibility = 'mysql'":          mysql.ErrGlobalVariable,
-		"SET INSTANCE scree_compatibility = 'mysql'": mysql.ErrNotSupportedYet,
-		"SET GLOBAL scree_compatibility = 'oracle'":  mysql.ErrWrongValueForVar,
+		"SET scree_default_collations = 'mysql'":          mysql.ErrGlobalVariable,
+		"SET INSTANCE scree_default_collations = 'mysql'": mysql.ErrNotSupportedYet,
+		"SET GLOBAL scree_default_collations = 'oracle'":  mysql.ErrWrongValueForVar,
+		"SET GLOBAL scree_compatibility = 'none'":         mysql.ErrUnknownSystemVariable,
+		"SET scree_range_locks = OFF":                     mysql.ErrUnknownSystemVariable,
 	} {
-		_, err := old.ExecContext(t.Context(), text)
+		_, err := binary.ExecContext(t.Context(), text)
 		requireCode(t, code, err)
 	}
 }

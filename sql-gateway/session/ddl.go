@@ -15,7 +15,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
@@ -105,7 +104,7 @@ func (c schemaChange) SetDB(name string) { c.s.setDB(name) }
 func (c schemaChange) Plan(query ast.ResultSetNode, view *bind.ViewNames) (*planner.Plan, error) {
 	e := c.s.newExecution(c.ctx, c.statement, c.m, nil, 1)
 	with := e.planContext()
-	with.NewView, with.DeclaresColumns = view, view == nil && c.s.vars.Compatibility().Has(compat.DeclaresResults)
+	with.NewView, with.DeclaresColumns = view, view == nil
 	p, err := e.optimize(with, query)
 	if err != nil && view != nil && e.files != nil && e.files.Failed && c.ctx.Err() == nil && c.namesAllColumns() {
 		c.s.warn("Warning", clienterr.Code(c.ctx, err), "The view's files cannot be read, so its columns are text: "+err.Error())

@@ -26,7 +26,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/load"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -127,9 +126,9 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	e.statement, e.s, e.ctx, e.w, e.m, e.attempt, e.admission, e.now = st, s, ctx, w, m, attempt, s.admission, s.clock()
 	s.initMemory(&e.memory)
 	e.warnings.Limit, e.firstSideEffect = maxWarnings, s.markSideEffects()
-	strictLoads := st.imports == nil && s.vars.Compatibility().Has(compat.LoadsStrictly)
 	e.expr = expr.Context{
-		Flags:   exprFlags(st.node, s.parser.mode, strictLoads) | dag.GatewayFlags(s.gw.Client.Features().Active(feature.CurrentRules)),
+		Flags: exprFlags(st.node, s.parser.mode, st.imports != nil) |
+			dag.GatewayFlags(s.gw.Client.Features().Active(feature.CurrentRules)),
 		SQLMode: planner.ExprMode(s.parser.mode), Location: s.location,
 		DivPrecisionIncrement: expr.DivPrecision(s.vars.At(sysvar.DivPrecisionIncrement).Int),
 		MaxAllowedPacket:      uint64(s.vars.At(sysvar.MaxAllowedPacket).Int),
@@ -280,10 +279,9 @@ func (e *execution) planInputs() *planInputs {
 	return e.planning
 }
 
-// exprFlags returns the flags that decide how expressions handle truncation, overflow and division by zero. Queries and LOAD DATA
-// warn. Other DML fails in strict mode unless it has IGNORE.
-// Unless strictLoads is set, the expressions of LOAD DATA only warn.
-func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode, strictLoads bool) uint64 {
+// exprFlags returns the flags that decide how expressions handle truncation, overflow and division by zero. Queries warn. DML fails
+// in strict mode unless it has IGNORE. imports is set if a LOAD DATA stands for IMPORT INTO, whose expressions only warn.
+func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode, imports bool) uint64 {
 	var flags uint64
 	ignore := false
 	switch n := stmt.(type) {
@@ -296,7 +294,7 @@ func exprFlags(stmt ast.StmtNode, mode mysql.SQLMode, strictLoads bool) uint64 {
 	case *ast.DeleteStmt:
 		flags, ignore = dag.FlagInUpdateOrDelete, n.IgnoreErr
 	case *ast.LoadDataStmt:
-		flags, ignore = dag.FlagInLoadData|dag.FlagInInsert, !strictLoads || load.Ignores(n)
+		flags, ignore = dag.FlagInLoadData|dag.FlagInInsert, imports || load.Ignores(n)
 	default:
 		return dag.FlagInSelect | dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning | dag.FlagDivideByZeroAsWarning
 	}

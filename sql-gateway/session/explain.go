@@ -135,5 +135,5 @@ func (e explanation) measure() (*exec.RunStats, error) {
 }
 
 func (e *execution) explainFormat(stmt *ast.ExplainStmt) string {
-	return explain.Format(stmt, e.s.vars.Text("explain_format"), e.s.vars.Compatibility())
+	return explain.Format(stmt, e.s.vars.Text("explain_format"))
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 )
@@ -73,8 +74,8 @@ func (f functions) FunctionLocks(name string) bool {
 
 // ProgramsAssign implements bind.FunctionWriters.
 func (f functions) ProgramsAssign(variable string) bool {
-	variable = f.e.s.foldName(variable)
-	return slices.ContainsFunc(f.e.footprint().Assigned, func(name string) bool { return f.e.s.foldName(name) == variable })
+	variable = compat.FoldName(variable)
+	return slices.ContainsFunc(f.e.footprint().Assigned, func(name string) bool { return compat.FoldName(name) == variable })
 }
 
 // functionFootprint returns the footprint of the function with a qualified name.

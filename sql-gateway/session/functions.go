@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/feature"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -47,7 +48,10 @@ func (f functions) SysVar(name string, global bool) (string, bool) {
 		}
 	}
 	if name == "collation_connection" && !global && f.e.collation != "" {
-		return f.e.s.vars.Compatibility().Value(name, f.e.collation), true
+		return compat.Value(name, f.e.collation), true
+	}
+	if variable, ok := strings.CutPrefix(name, sysvar.Earlier); ok {
+		return f.e.s.gw.earlierCollations().Get(variable), true
 	}
 	if name == sysvar.ExchangeStores {
 		return strconv.Itoa(f.e.reads.ExchangeStores()), true

@@ -27,9 +27,9 @@ import (
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/kv/userlock"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/placement"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/audit"
 	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
@@ -109,10 +109,10 @@ type Gateway struct {
 	contention   contention
 }
 
-// Compatibility returns the mode of new sessions.
-func (g *Gateway) Compatibility() compat.Mode {
-	name, _ := g.Globals.Get(compat.Variable)
-	return compat.Of(name)
+// earlierCollations returns the default collations of the views and stored programs that record none.
+func (g *Gateway) earlierCollations() schema.CollationDefaults {
+	global := g.Globals.Collations() // first, because the schema has its own before these change
+	return g.Catalog.Current().EarlierCollations.Or(global)
 }
 
 // ReadOnly reports whether super_read_only forbids writes for all clients. By contrast, read_only exempts accounts with SUPER or

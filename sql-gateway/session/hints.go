@@ -87,7 +87,7 @@ func (a *hintScope) set(v hint.SetVar) error {
 		return err
 	}
 	if !s.unrestricted {
-		if err := s.checker().SessionVariable(v.Name, s.restrictions()); err != nil {
+		if err := s.checker().SessionVariable(v.Name); err != nil {
 			return err
 		}
 	}

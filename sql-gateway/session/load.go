@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/load"
 	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/storage/kvclient"
 )
@@ -105,7 +104,7 @@ func (c *change) loadFile(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, 
 
 func (c *change) loadOnce(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, error) {
 	opts := load.Options{Staging: c.staging()}
-	if c.importing == nil && c.s.vars.Compatibility().Has(compat.LoadsAtomically) {
+	if c.importing == nil {
 		opts.EndBatch = func() error { return c.continueLoad(stmt) }
 	}
 	return load.Run(c.ctx, c.env, stmt, file, opts)

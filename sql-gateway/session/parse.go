@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -42,13 +43,10 @@ func (s *Session) parseWithLiterals(text string) (*statement, error) {
 	return st, nil
 }
 
-// skipLaterComments empties the versioned comments that are too new for the session's compatibility mode. It must precede all other
-// scanning of a client's text, so that stored programs and cached statements do not depend on the mode.
+// skipLaterComments empties the versioned comments of later versions than MySQL 8.4. It must precede all other scanning of a
+// client's text, so that stored programs and cached statements do not have them.
 func (s *Session) skipLaterComments(text string) string {
-	if version, limited := s.vars.Compatibility().CommentVersion(); limited {
-		return syntax.EmptyLaterComments(text, s.parser.mode, version)
-	}
-	return text
+	return syntax.EmptyLaterComments(text, s.parser.mode, compat.CommentVersion)
 }
 
 // isComment reports whether text begins with a comment. Such a text is not an error if it contains no statement.

@@ -17,6 +17,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/exec/maintenance"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -224,7 +225,7 @@ func (p *prepared) fill(st *statement, params []wire.Param) *statement {
 // forClient is fill for an execution by the client, who may have changed the current database or SET NAMES since the preparation.
 func (p *prepared) forClient(st *statement, params []wire.Param) *statement {
 	p.fill(st, params)
-	st.collation = p.pinnedCollation()
+	st.collation = p.kept.key.collation
 	switch p.node.(type) {
 	case *ast.UseStmt, *ast.DropDatabaseStmt: // these act on the session's current database
 	default:
@@ -282,7 +283,7 @@ func (s *Session) resolve(st *statement) (*statement, error) {
 		if v.ft == nil {
 			v.ft = untypedNull
 		}
-		params[i] = inCharsetOf(p.pinnedCollation(), wire.Param{Value: v.val, Type: v.ft})
+		params[i] = inCharsetOf(p.kept.key.collation, wire.Param{Value: v.val, Type: v.ft})
 	}
 	if err := p.parse(); err != nil {
 		return st, err
@@ -293,7 +294,7 @@ func (s *Session) resolve(st *statement) (*statement, error) {
 }
 
 func (s *Session) findPrepared(name, command string) (*prepared, error) {
-	p := s.prepared[s.foldName(name)]
+	p := s.prepared[compat.FoldName(name)]
 	if p == nil {
 		return nil, mysql.NewErr(mysql.ErrUnknownStmtHandler, name, command)
 	}

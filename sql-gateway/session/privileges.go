@@ -6,7 +6,6 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
-	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -32,14 +31,7 @@ func (s *Session) checkPrivileges(st *statement) error {
 	if _, bulk := st.node.(*dml.BulkInsert); bulk || effect.Of(st.syntax()) == effect.DefinesSchema { // see ddl.Statement.Resolve
 		return nil
 	}
-	if set, ok := st.node.(*dialect.SetStmt); ok {
-		return s.checker().Set(set, s.restrictions())
-	}
 	return s.checker().Check(st.node)
-}
-
-func (s *Session) restrictions() privilege.Restrictions {
-	return privilege.Restrictions{Mode: s.vars.Compatibility(), PrimaryKeys: s.gw.Globals.On("sql_require_primary_key")}
 }
 
 // checker returns a privilege checker for the session's account.

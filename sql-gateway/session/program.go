@@ -4,7 +4,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
@@ -22,7 +21,7 @@ type programs struct {
 	lasting []interpreter.Diagnostic
 }
 
-// runAs calls run with db as the current database, and with the sql_mode and connection collation that a stored program was created
+// runAs calls run with db as the current database, and with the sql_mode and the collations that a stored program was created
 // with. If definer is true, it also switches to the privileges of the program's definer.
 func (s *Session) runAs(o *schema.Origin, db string, definer bool, run func() error) error {
 	invoker, database, mode := s.principal, s.db, s.vars.Text("sql_mode")
@@ -48,7 +47,20 @@ func (s *Session) runAs(o *schema.Origin, db string, definer bool, run func() er
 	if o.Collate != "" && o.Collate != collation {
 		s.vars.SetLinked("collation_connection", o.Collate)
 	}
+	defaults := o.Defaults
+	if defaults == (schema.CollationDefaults{}) {
+		defaults = s.gw.earlierCollations()
+	}
+	if callers := schema.CollationDefaultsOf(s.vars.Text); defaults != callers {
+		defer s.setCollationDefaults(callers)
+		s.setCollationDefaults(defaults)
+	}
 	return run()
+}
+
+func (s *Session) setCollationDefaults(d schema.CollationDefaults) {
+	s.vars.Set(schema.DefaultCollations, d.Sets)
+	s.vars.Set(schema.UTF8MB4Collation, d.UTF8MB4)
 }
 
 // restoreNames sets the character set of the client's statements and the connection's collation back after a stored program, which
@@ -63,9 +75,7 @@ func (s *Session) restoreNames(client, collation string) {
 }
 
 // assignsStrictly reports whether a stored program fails if it loses data while it computes a value that it assigns or returns.
-func (s *Session) assignsStrictly() bool {
-	return s.parser.mode.HasStrictMode() && s.vars.Compatibility().Has(compat.AssignsStrictly)
-}
+func (s *Session) assignsStrictly() bool { return s.parser.mode.HasStrictMode() }
 
 // assignResult makes e evaluate values for the variables, parameters or the result of a stored program.
 func (e *execution) assignResult() {

@@ -20,7 +20,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -269,11 +268,8 @@ func (h *programHost) SetUserVar(name string, v interpreter.Value) {
 	h.s.setUserVar(name, newUserVar(v.Datum, v.Type))
 }
 
-// ConditionText implements interpreter.Host. In MySQL mode, the text is utf8mb3.
+// ConditionText implements interpreter.Host. The text is utf8mb3.
 func (h *programHost) ConditionText(text string) interpreter.Value {
-	if !h.s.vars.Compatibility().Has(compat.CollatesConditions) {
-		return interpreter.TextValue(text)
-	}
 	ft := scalar.FixedText(scalar.FromCondition, len(text))
 	held, _ := charset.Find(ft.Charset).AppendEncoded(nil, []byte(text))
 	return interpreter.Value{Datum: datum.NewBytes(held), Type: ft}

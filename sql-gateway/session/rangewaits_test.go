@@ -18,15 +18,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
-// rangeClients returns a client with range locks at each gateway.
-func rangeClients(t *testing.T, db string, gateways ...*Server) []*client {
-	clients := clientsIn(t, db, gateways...)
-	for _, c := range clients {
-		do(t, c.Conn, "set scree_range_locks = on")
-	}
-	return clients
-}
-
 // awaitLines returns the result of a query once it has rows.
 func awaitLines(t *testing.T, conn *sql.Conn, query string, args ...any) (got []string) {
 	t.Helper()
@@ -38,7 +29,7 @@ func awaitLines(t *testing.T, conn *sql.Conn, query string, args ...any) (got []
 // data_locks has one row for a range lock, with its bounds as values.
 func TestDataLocksShowRanges(t *testing.T) {
 	parallel(t)
-	c := rangeClients(t, "ranges", serverOf(t))[0]
+	c := clientsIn(t, "ranges", serverOf(t))[0]
 	do(t, c.Conn, `create table t (id int primary key, k int, s varchar(9) collate utf8mb4_bin, d datetime, n decimal(4, 2), u int,
 			key k (k), key sk (s, k), key d (d), key n (n), unique key u (u))`,
 		"create table c (a varchar(9) collate utf8mb4_bin, b int, primary key (a, b))", "split table t by (15)",
@@ -84,7 +75,7 @@ func TestDataLocksShowRanges(t *testing.T) {
 // Each kind of wait that involves a range is listed, names the statement that took the lock, and ends by KILL and by its timeout.
 func TestRangeWaitsAreLockWaits(t *testing.T) {
 	parallel(t)
-	c := rangeClients(t, "waits", serverOf(t), serverOf(t), secondGateway(t))
+	c := clientsIn(t, "waits", serverOf(t), serverOf(t), secondGateway(t))
 	holder := c[0]
 	do(t, holder.Conn, "create table t (id int primary key, k int, key k (k))", "insert into t values (1, 1), (30, 30), (40, 40)")
 	const (
@@ -153,7 +144,7 @@ func TestRangeWaitsAreLockWaits(t *testing.T) {
 // DEADLOCKS has both waits of a cycle through range locks.
 func TestRangeDeadlockIsRecorded(t *testing.T) {
 	parallel(t)
-	c := rangeClients(t, "cycle", serverOf(t), serverOf(t))
+	c := clientsIn(t, "cycle", serverOf(t), serverOf(t))
 	do(t, c[0].Conn, "create table t (id int primary key)", "begin", "select * from t for share")
 	do(t, c[1].Conn, "begin", "select * from t for share")
 	done := c[0].start(t, "insert into t values (1)")
@@ -171,7 +162,7 @@ func TestRangeDeadlockIsRecorded(t *testing.T) {
 // Statements that insert into the range that they read queue for it. Each would otherwise share it, and wait for the other.
 func TestInsertsIntoTheirSourceQueue(t *testing.T) {
 	parallel(t)
-	c := rangeClients(t, "sources", serverOf(t), serverOf(t), serverOf(t))
+	c := clientsIn(t, "sources", serverOf(t), serverOf(t), serverOf(t))
 	const next = "insert into t select max(id) + 1 from t"
 	do(t, c[0].Conn, "create table t (id int primary key)", "insert into t values (1)", "begin", "select * from t for share")
 	done := make(chan error, 2)
@@ -189,7 +180,7 @@ func TestInsertsIntoTheirSourceQueue(t *testing.T) {
 // again if they show a change.
 func TestNestedSearchHidesNoConflict(t *testing.T) {
 	parallel(t)
-	c := rangeClients(t, "nested", serverOf(t), serverOf(t))
+	c := clientsIn(t, "nested", serverOf(t), serverOf(t))
 	do(t, c[0].Conn, "create table t (id int primary key)", "insert into t values (1), (5), (9)", "create table u (v int, key (v))",
 		"create table child (id int, foreign key (id) references t (id))",
 		"create trigger g after insert on child for each row delete from u where v < 0",
@@ -212,7 +203,7 @@ func TestNestedSearchHidesNoConflict(t *testing.T) {
 // A load does not skip a duplicate that another transaction is deleting.
 func TestLoadWaitsForItsDuplicates(t *testing.T) {
 	parallel(t)
-	c := rangeClients(t, "duplicates", serverOf(t), serverOf(t))
+	c := clientsIn(t, "duplicates", serverOf(t), serverOf(t))
 	driver.RegisterReaderHandler(t.Name(), func() io.Reader { return strings.NewReader("1\n2\n") })
 	load := "load data local infile 'Reader::" + t.Name() + "' into table t"
 	do(t, c[0].Conn, "create table t (id int primary key)", "insert into t values (1)", "begin", "delete from t where id = 1")

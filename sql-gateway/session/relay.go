@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -42,7 +43,7 @@ func (s *Session) checkTextVariable(name, val string) error {
 
 // setUserVar assigns a user variable.
 func (s *Session) setUserVar(name string, v userVar) {
-	key := s.foldName(name)
+	key := compat.FoldName(name)
 	old := s.userVars[key]
 	s.userVars[key] = namedVar{v.after(old.userVar), cmp.Or(old.name, name)}
 	s.stateChanges++

@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
@@ -87,7 +86,7 @@ func (t tables) current(db, name string, checkLocks func(*schema.Table) error) (
 			return nil, planError(err)
 		}
 		if def.Virtual {
-			return infoschema.InMode(def, s.vars.Compatibility()), nil
+			return def, nil
 		}
 		if err := checkLocks(def); err != nil {
 			return nil, planError(err)
@@ -115,7 +114,7 @@ func (t tables) historicalTable(schema *schema.Snapshot, db, name string) (*sche
 		return nil, planError(err)
 	}
 	if def.Virtual || def.View != nil {
-		return infoschema.InMode(def, t.e.s.vars.Compatibility()), nil
+		return def, nil
 	}
 	if err := t.use(def); err != nil {
 		return nil, err

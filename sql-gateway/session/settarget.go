@@ -9,6 +9,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -54,9 +55,6 @@ func (t setTarget) SetNextTime(node ast.ExprNode) error { return txnControl{t.e}
 func (t setTarget) Apply(name, val string) error {
 	e, s := t.e, t.e.s
 	if err := binlog.CheckSetting(s.gw.Changes, name, val); err != nil {
-		return err
-	}
-	if err := transaction.CheckSetting(e.ctx, s.gw.Client, name, val); err != nil {
 		return err
 	}
 	if err := s.checkTextVariable(name, val); err != nil {
@@ -114,10 +112,9 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 	if !known {
 		return "", false
 	}
-	mode := s.vars.Compatibility()
-	if global || def.Scope == sysvar.Global && name != compat.Variable { // a session keeps its mode
+	if global || def.Scope == sysvar.Global && name != schema.DefaultCollations { // a session keeps its collations
 		val, _ := s.gw.Globals.Get(name)
-		return mode.Value(name, val), true
+		return compat.Value(name, val), true
 	}
 	switch name {
 	case "last_insert_id", "identity":
@@ -148,5 +145,5 @@ func (s *Session) sysVar(name string, global bool) (string, bool) {
 		}
 		return strconv.FormatUint(s.txn.StartTS(), 10), true
 	}
-	return mode.Value(name, s.vars.Text(name)), true
+	return compat.Value(name, s.vars.Text(name)), true
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/statistics"
@@ -64,8 +63,10 @@ func (src source) Processes() []infoschema.Process {
 	return append(list, src.e.s.gw.Connections.Events(src.sees)...)
 }
 
-// Compatibility implements infoschema.Source.
-func (src source) Compatibility() compat.Mode { return src.e.s.vars.Compatibility() }
+// Style implements show.Source.
+func (src source) Style() schema.Style {
+	return schema.ShownStyle(src.e.s.vars.Text(schema.DefaultCollations))
+}
 
 // Variables implements infoschema.Source.
 func (src source) Variables(global bool) [][2]string {

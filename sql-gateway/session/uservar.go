@@ -8,6 +8,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -23,11 +24,8 @@ type namedVar struct {
 	name string
 }
 
-// foldName returns the key of a user variable or a prepared statement.
-func (s *Session) foldName(name string) string { return s.vars.Compatibility().FoldName(name) }
-
 // userVar returns the value of a user variable, which is NULL until it is assigned.
-func (s *Session) userVar(name string) userVar { return s.userVars[s.foldName(name)].userVar }
+func (s *Session) userVar(name string) userVar { return s.userVars[compat.FoldName(name)].userVar }
 
 // The types of JSON and temporal values, which a user variable stores as text.
 var (

@@ -1,35 +1,40 @@
 package sqlserver
 
-import "github.com/scree-db/scree/sql-gateway/meta/compat"
+import (
+	"fmt"
+	"strings"
+
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
+)
 
 // followCompatibility derives the defaults of system variables from the cluster's settings, now and after each change.
 func (s *Server) followCompatibility() {
-	s.gw.Catalog.FollowCompatibility(func(settings compat.Settings) {
-		s.gw.Globals.SetDefaults(settings.Defaults(s.cfg.ServerVersion, s.cfg.Version))
-	})
-	if warning := s.IgnoredSettings(); warning != "" {
-		s.gw.Log.Warn(warning)
-	}
+	s.gw.Catalog.FollowCompatibility(func(settings compat.Settings) { s.gw.Globals.SetDefaults(settings.Defaults()) })
 }
 
-// IgnoredSettings returns a warning if Config.Compatibility asks for more than the cluster has, and otherwise "". A flag must not
-// change an existing cluster, because it may come from a deployment file that was replaced in an upgrade.
+// IgnoredSettings returns a warning if Config.Compatibility asks for other settings than the cluster has, and otherwise "". A flag
+// must not change an existing cluster, because it may come from a deployment file that was replaced in an upgrade.
 func (s *Server) IgnoredSettings() string {
-	switch wanted, has := s.cfg.Compatibility, s.gw.Catalog.Current().Compatibility; {
-	case wanted.Mode == compat.None && has.Mode == compat.MySQL:
-		return "the option compatibility applies only to a new cluster; to adopt it in this one, run: SET GLOBAL " +
-			compat.Variable + " = 'none'"
-	case wanted.MySQLCollations && !has.HasMySQLCollations():
-		return "the cluster keeps the binary default collations that it was created with"
+	var changes []string
+	for _, v := range [][2]string{
+		{schema.DefaultCollations, s.cfg.Compatibility.DefaultCollations}, {"explain_format", s.cfg.Compatibility.ExplainFormat},
+	} {
+		if has, _ := s.gw.Globals.Get(v[0]); v[1] != "" && v[1] != has {
+			changes = append(changes, fmt.Sprintf("GLOBAL %s = '%s'", v[0], v[1]))
+		}
 	}
-	return ""
+	if changes == nil {
+		return ""
+	}
+	return "the options compatibility and default-collations apply only to a new cluster; to change this one, run: SET " +
+		strings.Join(changes, ", ")
 }
 
-// Version is the version of the protocol's greeting, and of VERSION() in new sessions.
-func (s *Server) Version() string {
-	version, _ := s.gw.Globals.Get("version")
-	return version
-}
+// Version is the version of the protocol's greeting, and of VERSION().
+func (s *Server) Version() string { return compat.Version(s.cfg.ServerVersion, s.cfg.Version) }
 
 // GreetingCollation implements wire.Backend.
-func (b backend) GreetingCollation() uint8 { return b.gw.Compatibility().GreetingCollation() }
+func (b backend) GreetingCollation() uint8 {
+	return b.gw.Catalog.Current().Compatibility.GreetingCollation()
+}

@@ -95,12 +95,15 @@ func New(cfg Config) (_ *Server, err error) {
 	}
 	g.Globals = sysvar.NewGlobals(sysvar.Options{
 		Fixed: s.fixedVars(), Store: g.Peers, Check: s.checkGlobal, Changed: s.applyVariable, Derive: s.describeTLS,
-		SetGC:            func(ctx context.Context, name, val string) error { return jobs.SetGC(ctx, g, name, val) },
-		SetCompatibility: g.Catalog.SetCompatibility,
+		SetGC:      func(ctx context.Context, name, val string) error { return jobs.SetGC(ctx, g, name, val) },
+		Collations: g.Catalog,
 	})
 	s.followCompatibility()
 	if err := s.joinCluster(); err != nil {
 		return nil, errors.Join(err, s.listeners.main.Close())
+	}
+	if warning := s.IgnoredSettings(); warning != "" {
+		g.Log.Warn(warning)
 	}
 	g.Peers.Member.FollowSchemaChanges(g.Catalog.Wake)
 	s.addServices()

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/kv/transaction"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/binlog"
 	"github.com/scree-db/scree/sql-gateway/replication/replica"
@@ -25,7 +24,7 @@ func (s *Server) fixedVars() map[string]string {
 	zone, _ := time.Now().Zone()
 	vars := map[string]string{
 		"hostname": host, "datadir": s.cfg.DataDir, "system_time_zone": zone,
-		"version_compile_os": runtime.GOOS, "version_compile_machine": runtime.GOARCH, "server_id": "1",
+		"version_compile_os": runtime.GOOS, "version_compile_machine": runtime.GOARCH, "server_id": "1", "version": s.Version(),
 		"max_connections": strconv.Itoa(s.cfg.ConnectionsMax), "slow_query_log_file": s.cfg.SlowLog.Path,
 		"slow_query_log": sysvar.OnOff(s.cfg.SlowLog.Path != ""), "tidb_enable_slow_log": sysvar.OnOff(s.cfg.SlowLog.Path != ""),
 		"long_query_time":         sysvar.FormatSeconds(s.gw.Insight.SlowAfter()),
@@ -53,9 +52,6 @@ func (s *Server) fixedVars() map[string]string {
 // checkGlobal rejects values of global variables that this server cannot support. For example, require_secure_transport without TLS
 // would lock out all clients.
 func (s *Server) checkGlobal(ctx context.Context, name, val string) error {
-	if err := transaction.CheckSetting(ctx, s.gw.Client, name, val); err != nil {
-		return err
-	}
 	if err := s.checkTLSSetting(ctx, name, val); err != nil {
 		return err
 	}

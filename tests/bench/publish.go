@@ -31,7 +31,7 @@ func publish(dir, page string) error {
 	if err != nil {
 		return err
 	}
-	measured := fmt.Sprintf("Measured on %s in MySQL mode: %s.\n", reports[0].Time.Format(time.DateOnly), conditions(reports[0]))
+	measured := fmt.Sprintf("Measured on %s: %s.\n", reports[0].Time.Format(time.DateOnly), conditions(reports[0]))
 	tables := fmt.Sprintf("![Warm times as a share of DuckDB's](%s)\n\n%s\nThe queries with the highest ratios:\n\n%s",
 		chartFile, totalsTable(reports), slowestTable(reports)) + estimatedTotals(reports)
 	return errors.Join(replaceSection(page, "conditions", measured), replaceSection(page, "analytics", tables),
@@ -91,8 +91,8 @@ func readReports(dir string) (reports []*report.Report, err error) {
 		r, err := report.Parse(text)
 		switch reports = append(reports, r); {
 		case err != nil:
-		case len(r.Engines) != 2 || r.Runs < 2 || r.Engines[0].Load == 0 || r.Engines[0].Settings["scree_compatibility"] != "mysql":
-			err = errors.New("want a load and warm runs in MySQL mode beside DuckDB")
+		case len(r.Engines) != 2 || r.Runs < 2 || r.Engines[0].Load == 0 || r.Engines[0].Settings["scree_default_collations"] != "mysql":
+			err = errors.New("want a load and warm runs with MySQL's collations beside DuckDB")
 		case conditions(r) != conditions(reports[0]):
 			err = fmt.Errorf("measured with %s: want %s", conditions(r), conditions(reports[0]))
 		default:

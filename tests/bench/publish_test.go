@@ -13,22 +13,22 @@ import (
 	"github.com/scree-db/scree/internal/bench/report"
 )
 
-// publish replaces the marked part of performance.md, and refuses a run that has failed or was not in MySQL mode.
+// publish replaces the marked part of performance.md, and refuses a run that has failed or had binary default collations.
 func TestPublish(t *testing.T) {
 	dir := t.TempDir()
 	page, o := filepath.Join(dir, "page.md"), &options{topology: nodes, analytics: analyticsOptions{reports: dir}}
 	text, err := os.ReadFile("../../docs/reference/performance.md")
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(page, text, 0o600))
-	run := func(mode string, answer report.Verdict) error {
+	run := func(collations string, answer report.Verdict) error {
 		results := []report.Result{{Times: []report.Millis{3000, 1000}}, {Times: []report.Millis{2000, 4000}}}
 		require.NoError(t, saveReport(o, &report.Report{
 			Format: report.Format, Set: "ssb", Scale: 1, Runs: 2, Queries: []report.Query{{Answer: answer, Results: results}},
-			Engines: []report.Engine{{Load: 8000, Settings: map[string]string{"scree_compatibility": mode}}, {Load: 4000}},
+			Engines: []report.Engine{{Load: 8000, Settings: map[string]string{"scree_default_collations": collations}}, {Load: 4000}},
 		}))
 		return publish(dir, page)
 	}
-	require.ErrorContains(t, run("none", report.Same), "MySQL mode")
+	require.ErrorContains(t, run("binary", report.Same), "MySQL's collations")
 	require.ErrorContains(t, run("mysql", report.Different), "different")
 	require.NoError(t, errors.Join(run("mysql", report.Same), publish(dir, page)))
 	text, err = os.ReadFile(page)

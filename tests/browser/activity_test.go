@@ -109,7 +109,7 @@ func checkStacks(t *testing.T, ctx context.Context) {
 // checkClusterPages finds a wait for a range lock at the console of a node that has neither of the two sessions.
 func (s *shop) checkClusterPages(t *testing.T) {
 	holder := s.nodes[2].connect(t, "batch")
-	holder.exec("SET scree_range_locks = ON; BEGIN; SELECT MAX(balance) FROM accounts WHERE id > 5000 FOR UPDATE; DO 1")
+	holder.exec("BEGIN; SELECT MAX(balance) FROM accounts WHERE id > 5000 FOR UPDATE; DO 1")
 	inserted := s.nodes[0].connect(t, "analyst").begin("INSERT INTO accounts VALUES (6000, LENGTH('<i>'))")
 	s.awaitLoad(2, "user = 'analyst' AND blocker_lock_statement IS NOT NULL")
 	ctx := openActivity(t, s.nodes[1].Console, "last=30")

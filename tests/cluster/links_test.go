@@ -172,7 +172,7 @@ func (c *cluster) checkSQL(t *assert.CollectT) {
 // checkExchange requires that several stores take part in a join. The gateway would hide a failure by running the join itself.
 func (c *cluster) checkExchange(t *assert.CollectT) {
 	r, err := sqltest.Read(c.db.Query(`SET tidb_allow_mpp = ON, tidb_enforce_mpp = ON;
-		EXPLAIN ANALYZE SELECT COUNT(*) FROM t a JOIN t b ON a.k = b.k`))
+		EXPLAIN ANALYZE FORMAT=ROW SELECT COUNT(*) FROM t a JOIN t b ON a.k = b.k`))
 	require.NoError(t, err)
 	plan := strings.Join(r.Lines("\t", ""), "\n")
 	require.Regexp(t, `HashJoin.*stores:\{\d+: [1-9]\d* rows(; \d+: [1-9]\d* rows)+\}`, plan)

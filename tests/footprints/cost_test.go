@@ -13,7 +13,7 @@ import (
 // A join under a LIMIT takes few outer rows at a time. If the limit is never reached, it must not read its inner rows for each.
 func TestLookupsUnderLimitAreBounded(t *testing.T) {
 	const rows, passes = 4000, 14 // up to 12 outer rows are looked up alone; see access.Path.Separate
-	db := deployment.Start(t, deployment.Config{Compatibility: "mysql"}).Servers[0].DB
+	db := deployment.Start(t, deployment.Config{}).Servers[0].DB
 	s := newSite(t, db, newWorld(2, rand.New(rand.NewPCG(2, 0))), false)
 	s.run(s.holder, "CREATE TABLE t (id INT PRIMARY KEY, k INT, n INT, v INT, KEY (k), KEY (n))",
 		"INSERT INTO t SELECT i, i % 2, i, 0 FROM generate_series(1, 4000) AS s (i)", "ANALYZE TABLE t")

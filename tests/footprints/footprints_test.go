@@ -33,7 +33,7 @@ var (
 )
 
 func TestFootprints(t *testing.T) {
-	db := deployment.Start(t, deployment.Config{Compatibility: "mysql"}).Servers[0].DB
+	db := deployment.Start(t, deployment.Config{}).Servers[0].DB
 	sqltest.Exec(t, db, "SET GLOBAL tidb_enable_auto_analyze = OFF")
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

@@ -19,7 +19,7 @@ var queries = flag.Int("queries", 80, "generated queries of each seed in TestLoc
 
 // Locking reads have plans of their own. They must return what a plain query does, or under LIMIT the right number of its rows.
 func TestLockingReadsHavePlainResults(t *testing.T) {
-	db := deployment.Start(t, deployment.Config{Compatibility: "mysql"}).Servers[0].DB
+	db := deployment.Start(t, deployment.Config{}).Servers[0].DB
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		g := &generator{Rand: rand.New(rand.NewPCG(seed, 1))}
 		g.world = newWorld(seed, g.Rand)

@@ -22,7 +22,6 @@ type cluster struct {
 	dsn          string    // of the auditor's gateway
 	judge        *sql.DB   // nil without -judge
 	collation    string
-	rangeLocks   bool
 	unresponsive *atomic.Bool // a statement of some history got no answer, so the servers are of no further use
 }
 
@@ -30,7 +29,7 @@ type cluster struct {
 var databases atomic.Int64
 
 func connectCluster(t *testing.T, servers *deployment.Cluster, seed uint64, unresponsive *atomic.Bool) *cluster {
-	c := &cluster{collation: servers.Collation(), rangeLocks: servers.LocksRanges(), unresponsive: unresponsive}
+	c := &cluster{collation: servers.Collation(), unresponsive: unresponsive}
 	for session := range uint64(auditor + 1) {
 		c.gateways = append(c.gateways, c.open(t, servers.Server(seed+session).DSN()))
 	}

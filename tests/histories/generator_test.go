@@ -29,9 +29,9 @@ type generator struct {
 	avoided             map[string]int
 }
 
-func newGenerator(seed uint64, rangeLocks bool, excluded *regexp.Regexp, run func(step) verdict) *generator {
+func newGenerator(seed uint64, excluded *regexp.Regexp, run func(step) verdict) *generator {
 	return &generator{random: rand.New(rand.NewPCG(seed, 0)), excluded: excluded, run: run,
-		schedule: newSchedule(rangeLocks), judged: *judgeDSN != "", avoided: map[string]int{}}
+		judged: *judgeDSN != "", avoided: map[string]int{}}
 }
 
 // feature is a row of a table of alternatives. F is the type of the function that generates it.

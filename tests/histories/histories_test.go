@@ -72,7 +72,7 @@ func runHistory(t *testing.T, c *cluster, seed uint64, excluded *regexp.Regexp, 
 	}
 	r, err := newReplay(c)
 	require.NoError(t, err)
-	g := newGenerator(seed, c.rangeLocks, excluded, r.run)
+	g := newGenerator(seed, excluded, r.run)
 	g.generate(*steps)
 	sum.add(g, r)
 	if r.failure == nil {

@@ -2,7 +2,6 @@ package histories
 
 import (
 	"fmt"
-	"slices"
 	"time"
 )
 
@@ -41,9 +40,6 @@ func (g *generator) contend() {
 	state := g.schedule[g.session]
 	readsOthers := d.sources != "" || u.called != 0
 	g.avoid(unlockedRead, readsOthers && !state.locksSearches())
-	g.avoid(waitForParent, !state.rangeLocks && !d.inserts && !d.deletes && t.set.overlaps(d.targets) && mentions(d.sql, "n") &&
-		slices.ContainsFunc(g.tablesOf(d.targets|g.sideEffectsOf(d, u)), func(child *relation) bool { return child.references(t.set) }))
-	g.avoid(waitUnderSerializable, !state.rangeLocks && state.isolation == serializable)
 	g.endTransactions()
 	g.command("BEGIN", begins)
 	s := g.instantiate(d, false)

@@ -40,7 +40,7 @@ func newReplay(c *cluster) (*replay, error) {
 	if err != nil {
 		return nil, errors.Join(err, subject.drop())
 	}
-	return &replay{cluster: c, subject: subject, reference: reference, schedule: newSchedule(c.rangeLocks),
+	return &replay{cluster: c, subject: subject, reference: reference,
 		contents: map[string]rows{}}, nil
 }
 

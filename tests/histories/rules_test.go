@@ -19,12 +19,8 @@ var (
 	uncertainSnapshot = &rule{"uncertain snapshot",
 		"MySQL takes the snapshot when a plan first reads a row. If a transaction has also written a table that others have changed " +
 			"since, it may see two rows with one unique key, and the index that it reads decides which it finds."}
-	serializedEarlier = &rule{"serialized earlier",
-		"Documented: without range locks, a SERIALIZABLE transaction may miss the rows that others have inserted since its first " +
-			"statement."}
 	partlyLockingRead = &rule{"partly locking read",
-		"MySQL's plan decides whether the unlocked tables of a locking read take the snapshot before or after a wait. Documented: " +
-			"without range locks, they never see an earlier snapshot."}
+		"MySQL's plan decides whether the unlocked tables of a locking read take the snapshot before or after a wait."}
 	changeInQuery = &rule{"change within a query",
 		"If a query calls a change, MySQL's binlog_format decides whether that reads its other tables from the snapshot."}
 )
@@ -70,17 +66,12 @@ var (
 		"With LEFT JOIN to a view of a join or of partitions, MySQL's IS NULL may select rows that its own join matches."}
 	indexUnderUpdate = &rule{"index under a joined update",
 		"If a joined UPDATE scans an index on a generated column that it changes, MySQL meets rows again and repeats their triggers."}
-	waitForParent = &rule{"wait for a parent",
-		"Documented: without range locks, a statement that waits only for a parent row keeps the rows that it has selected before."}
 	zeroDate = &rule{"zero date",
 		"Documented: ALTER TABLE keeps the zero date that IGNORE has stored for NULL, but MySQL refuses to copy it."}
 	nullFromJoin = &rule{"NULL from a join",
 		"If MySQL buffers the rows of a joined UPDATE, it may store 0 for NULL in a NOT NULL column, even in strict mode."}
 	unlockedRead = &rule{"unlocked read before a wait",
-		"Without range locks, and under READ COMMITTED as in MySQL, a statement that waits need not see the rival's changes of " +
-			"rows that it only reads."}
-	waitUnderSerializable = &rule{"wait under SERIALIZABLE",
-		"Documented: without range locks, a transaction whose reads the rival has changed fails (1213)."}
+		"Under READ COMMITTED, as in MySQL, a statement that waits need not see the rival's changes of rows that it only reads."}
 	duplicateInCascade = &rule{"duplicate in a cascade",
 		"InnoDB cascades a new key before it checks it. If it is a duplicate in the child too, even IGNORE and handlers cannot " +
 			"suppress the error (1761)."}
@@ -103,7 +94,7 @@ var statementRules = []struct {
 	{&rule{"locking read of a materialized view",
 		"It locks the latest rows behind the view. The reference has a plain view instead, whose groups are those of the snapshot."},
 		func(g *generator, d *draft, u usage) bool {
-			return g.schedule[g.session].rangeLocks && d.locking && u.materialized.overlaps(g.schedule[g.session].outdated)
+			return d.locking && u.materialized.overlaps(g.schedule[g.session].outdated)
 		}},
 	{&rule{"instant through a view",
 		"MySQL passes a view's TIMESTAMP to UNIX_TIMESTAMP as local time, and so returns the first of two equal times."},

@@ -10,16 +10,8 @@ const (
 // by table, because the servers lock different rows and gaps. A seed therefore repeats a history. Only steps with rivals wait.
 type schedule [auditor + 1]sessionState
 
-func newSchedule(rangeLocks bool) (s schedule) {
-	for i := range s {
-		s[i].rangeLocks = rangeLocks
-	}
-	return s
-}
-
 type sessionState struct {
-	rangeLocks bool
-	isolation  string // empty for the default, REPEATABLE READ
+	isolation string // empty for the default, REPEATABLE READ
 	transaction
 }
 
@@ -48,14 +40,14 @@ func (s *sessionState) locksOf(next step) tableSet {
 
 // exclusiveOf returns those of locksOf in which the step's locks may be exclusive.
 func (s *sessionState) exclusiveOf(next step) tableSet {
-	if s.rangeLocks && next.kind == query && next.writes == 0 && next.rival == "" && !next.forUpdate {
+	if next.kind == query && next.writes == 0 && next.rival == "" && !next.forUpdate {
 		return 0
 	}
 	return s.locksOf(next)
 }
 
 // locksSearches reports whether changes and locking reads lock all that they read, including absent rows.
-func (s *sessionState) locksSearches() bool { return s.rangeLocks && s.isolation != readCommitted }
+func (s *sessionState) locksSearches() bool { return s.isolation != readCommitted }
 
 // uncertain returns the tables for which a read without locks has no single right result.
 func (s *sessionState) uncertain() tableSet {
@@ -84,12 +76,8 @@ func (s *schedule) forbids(next step) *rule {
 	switch {
 	case own.open && next.isolation != "":
 		return levelWithinTransaction
-	case !own.rangeLocks && own.isolation == serializable && own.locksOf(next).overlaps(own.outdated):
-		return serializedEarlier
 	case next.kind == query && next.reads.overlaps(own.uncertain()) && (next.locks == 0 || next.nested):
 		return uncertainSnapshot
-	case next.kind == query && next.reads.overlaps(own.outdated) && next.locks != 0 && next.nested && !own.rangeLocks:
-		return partlyLockingRead
 	case next.kind == query && next.writes != 0 && next.locks.overlaps(own.outdated):
 		return changeInQuery
 	}
@@ -128,16 +116,16 @@ func (s *schedule) advance(next step) {
 func (s *schedule) publish(tables tableSet) {
 	for i := range s {
 		switch other := &s[i]; {
-		case other.isolation == serializable && other.rangeLocks: // its queries read the latest rows
-		case other.started && other.isolation != readCommitted, other.open && other.isolation == serializable:
+		case other.isolation == serializable: // its queries read the latest rows
+		case other.started && other.isolation != readCommitted:
 			other.outdated |= tables
 		}
 	}
 }
 
 // admits reports whether a whole script breaks no rule of the schedule.
-func admits(script []step, rangeLocks bool) bool {
-	s := newSchedule(rangeLocks)
+func admits(script []step) bool {
+	var s schedule
 	for _, next := range script {
 		if s.forbids(next) != nil {
 			return false

@@ -73,7 +73,7 @@ func (s *shrinker) removeRuns(removable func(step) bool) {
 
 // try adopts a candidate if it fails at its last step as the script does.
 func (s *shrinker) try(candidate []step) {
-	if s.err != nil || s.cluster.unresponsive.Load() || !time.Now().Before(s.deadline) || !admits(candidate, s.cluster.rangeLocks) {
+	if s.err != nil || s.cluster.unresponsive.Load() || !time.Now().Before(s.deadline) || !admits(candidate) {
 		return
 	}
 	r, err := newReplay(s.cluster)

@@ -21,7 +21,7 @@ func TestColocation(t *testing.T) {
 	}
 	t.Parallel()
 	const nodes, tenants = 4, 8
-	c := deployment.Start(t, deployment.Config{Nodes: nodes, Compatibility: "mysql"})
+	c := deployment.Start(t, deployment.Config{Nodes: nodes})
 	s := clusterSite(t, c, 1)
 	s.resetDatabase(t)
 	var clients []*sql.Conn

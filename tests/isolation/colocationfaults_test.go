@@ -27,7 +27,7 @@ func TestColocationThroughFaults(t *testing.T) {
 		t.Skip("groups take half a minute to form")
 	}
 	t.Parallel()
-	c := deployment.Start(t, deployment.Config{Nodes: 4, Compatibility: "mysql"})
+	c := deployment.Start(t, deployment.Config{Nodes: 4})
 	s := clusterSite(t, c, 1)
 	s.resetDatabase(t)
 	for _, table := range historyTables {

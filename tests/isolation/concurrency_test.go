@@ -18,8 +18,8 @@ import (
 
 // testConcurrency runs scripts of several sessions, in databases of their own. The block "sql a" runs statements in session
 // a, "start a" starts one and reports whether it "waits" for a lock or is done, "join a" reports what came of it. Sessions
-// come with their first block. The judge is not asked about blocks with "ours" behind the name. A block with
-// "with-range-locks" or "without-range-locks" runs only in that mode. The file "Reader::row" has the line "1<TAB>7".
+// come with their first block. The judge is not asked about blocks with "ours" behind the name. The file
+// "Reader::row" has the line "1<TAB>7".
 func testConcurrency(t *testing.T, at *site) {
 	mysql.RegisterReaderHandler("row", func() io.Reader { return strings.NewReader("1\t7\n") })
 	paths, err := filepath.Glob("../../testdata/sql/concurrency/*.sql")
@@ -43,11 +43,7 @@ type sessions struct {
 
 func (s *sessions) run(t *testing.T, d *datadriven.TestData) string {
 	name := d.CmdArgs[0].Key
-	otherMode := "with-range-locks"
-	if s.site.rangeLocks {
-		otherMode = "without-range-locks"
-	}
-	if *judge != "" && d.HasArg("ours") || d.HasArg(otherMode) {
+	if *judge != "" && d.HasArg("ours") {
 		return d.Expected
 	}
 	conn := s.conn(t, name)

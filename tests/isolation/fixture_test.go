@@ -74,7 +74,7 @@ func (fx *fixture) define() {
 }
 
 func (fx *fixture) newLink(server int, setup ...string) *link {
-	l := &link{ctx: fx.Context(), servers: fx.site.servers, next: server, setup: slices.Concat(fx.site.settings, setup)}
+	l := &link{ctx: fx.Context(), servers: fx.site.servers, next: server, setup: setup}
 	fx.Cleanup(l.close)
 	return l
 }

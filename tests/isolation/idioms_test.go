@@ -18,7 +18,6 @@ import (
 
 var (
 	randomOrders = flag.Int("orders", 1, "random orders of each idiom for each seed, in addition to its fixed orders")
-	rangeLocks   = flag.String("range-locks", "", "scree_range_locks for the idioms; empty sets ON where that is not the default")
 	faultNames   = flag.String("faults", "", "faults to inject into each order of the idioms: a list of transfer, split and kill")
 )
 
@@ -36,8 +35,8 @@ type idiom struct {
 	invariant string
 }
 
-// TestIdioms shows that the idioms hold in their fixed orders and in random ones. Which client waits is not checked. It fails with
-// -range-locks OFF. Idioms run in parallel, each in its own database.
+// TestIdioms shows that the idioms hold in their fixed orders and in random ones. Which client waits is not checked. Idioms run
+// in parallel, each in its own database.
 func TestIdioms(t *testing.T) {
 	if *judge != "" {
 		require.Empty(t, *faultNames, "-faults needs a Scree cluster")
@@ -54,13 +53,7 @@ func TestIdioms(t *testing.T) {
 		suite.Sufficient = int(suite.Seeds) + 1 // a restart resets the counters
 	}
 	suite.Run(t, func(t *testing.T, c *deployment.Cluster, seed uint64) {
-		s := clusterSite(t, c, seed)
-		if *rangeLocks != "" {
-			s.settings = []string{"SET scree_range_locks = " + *rangeLocks}
-		} else if !s.rangeLocks {
-			s.settings = []string{"SET scree_range_locks = ON"}
-		}
-		runIdioms(t, s, newFaults(t, c, *faultNames))
+		runIdioms(t, clusterSite(t, c, seed), newFaults(t, c, *faultNames))
 	})
 }
 

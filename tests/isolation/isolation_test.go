@@ -56,18 +56,14 @@ func TestIsolation(t *testing.T) {
 	}
 	suite.Run(t, func(t *testing.T, c *deployment.Cluster, seed uint64) {
 		s := clusterSite(t, c, seed)
-		if s.rangeLocks {
-			t.Run("range_locks=on", s.runGroups)
-			s.runRangeLockGroups(t)
-			t.Run("waiters", func(t *testing.T) { testWaitersBehindRange(t, s) })
-			t.Run("writers of a shared range", func(t *testing.T) { testWritersOfSharedRangeQueue(t, s) })
-			s.rangeLocks, s.settings = false, []string{"SET scree_range_locks = OFF"}
-		}
-		t.Run("range_locks=off", s.runGroups)
+		s.runGroups(t)
+		s.runRangeLockGroups(t)
+		t.Run("waiters", func(t *testing.T) { testWaitersBehindRange(t, s) })
+		t.Run("writers of a shared range", func(t *testing.T) { testWritersOfSharedRangeQueue(t, s) })
 	})
 }
 
-// runRangeLockGroups runs the tests that hold only with range locks, and on MySQL.
+// runRangeLockGroups runs the tests of range locks that also hold on MySQL.
 func (s *site) runRangeLockGroups(t *testing.T) {
 	t.Run("nested reads", func(t *testing.T) { testNestedReads(t, s) })
 	t.Run("consistent reads", func(t *testing.T) { testConsistentReads(t, s) })
@@ -92,16 +88,14 @@ func (s *site) runRangeLockGroups(t *testing.T) {
 
 // site is the servers on which scripts run.
 type site struct {
-	servers    []*sql.DB
-	seed       uint64
-	collation  string
-	rangeLocks bool     // the sessions lock ranges or gaps
-	settings   []string // the statements with which each session begins
-	created    *tables  // those that exist with their original definitions
+	servers   []*sql.DB
+	seed      uint64
+	collation string
+	created   *tables // those that exist with their original definitions
 }
 
 func clusterSite(t *testing.T, c *deployment.Cluster, seed uint64) *site {
-	s := &site{seed: seed, collation: c.Collation(), rangeLocks: c.LocksRanges()}
+	s := &site{seed: seed, collation: c.Collation()}
 	for _, server := range c.Servers {
 		s.servers = append(s.servers, server.DB)
 		_, err := server.DB.Exec("SET GLOBAL tidb_enable_auto_analyze = OFF") // plans decide what is locked and validated
@@ -113,7 +107,7 @@ func clusterSite(t *testing.T, c *deployment.Cluster, seed uint64) *site {
 func judgeSite(t *testing.T) *site {
 	db := sqltest.Open(t, *judge)
 	db.SetMaxIdleConns(0)
-	return &site{servers: []*sql.DB{db}, seed: *firstSeed, collation: deployment.Recommended.Collation(), rangeLocks: true}
+	return &site{servers: []*sql.DB{db}, seed: *firstSeed, collation: deployment.Recommended.Collation()}
 }
 
 func (s *site) runGroups(t *testing.T) {
@@ -138,6 +132,5 @@ func (s *site) connect(t *testing.T, n int) *sql.Conn {
 		require.NoError(t, errors.Join(err, conn.Close()))
 	})
 	do(t, conn, "USE script", "SET NAMES utf8mb4 COLLATE "+s.collation)
-	do(t, conn, s.settings...)
 	return conn
 }

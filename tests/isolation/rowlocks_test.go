@@ -2,7 +2,6 @@ package isolation
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -14,8 +13,7 @@ import (
 // error code, or "waits". The outcome of a waiting statement is on that connection's next line, which has no statement. The
 // expected outcomes are those of MySQL 9.7.
 //
-// A line with [ranges] runs only with range locks, where a child also shares the record of a parent that it references by a unique
-// key; see testSharersOfUniqueEntry. MySQL does not. A line with [rows] runs only without them.
+// A child also shares the record of a parent that it references by a unique key; see testSharersOfUniqueEntry. MySQL does not.
 //
 // Older transactions get a lock first, and deferred_snapshot can make one count as older than it is. A transaction that must be the
 // youngest therefore starts with a consistent snapshot.
@@ -73,8 +71,7 @@ x => ok 1
 # child by unique key
 a begin
 a insert into d values (1,10) => ok 1
-[rows] x update p set v = 7 where id = 1 => ok 1
-[ranges] x select v from p where id = 1 for update nowait => 3572
+x select v from p where id = 1 for update nowait => 3572
 x update p set u = 11 where id = 1 => waits
 a commit
 x => 1451
@@ -193,19 +190,12 @@ var rowLockTables = &tables{
 }
 
 func testRowLocks(t *testing.T, s *site) {
-	applies := "[rows] "
-	if s.rangeLocks {
-		applies = "[ranges] "
-	}
 	for _, text := range strings.Split(strings.TrimSpace(rowLockCases), "\n\n") {
 		name, steps, _ := strings.Cut(text, "\n")
 		t.Run(strings.Trim(name, "# "), func(t *testing.T) {
 			r := s.newScript(t)
 			r.reset(rowLockTables)
 			for _, step := range strings.Split(steps, "\n") {
-				if step = strings.TrimPrefix(step, applies); step[0] == '[' {
-					continue
-				}
 				who, rest, _ := strings.Cut(step, " ")
 				statement, want, _ := strings.Cut(rest, "=> ")
 				r.step(r.conn(who), strings.TrimSpace(statement), want)
@@ -258,11 +248,8 @@ func testDataLocks(t *testing.T, s *site) {
 	r.step(r.conn("x"), "delete from p where id = 1", "waits")
 	locks := []string{
 		"c|PRIMARY|X,REC_NOT_GAP|GRANTED|1", "c|PRIMARY|X,REC_NOT_GAP|GRANTED|2", "d|PRIMARY|X,REC_NOT_GAP|GRANTED|1",
-		"p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|PRIMARY|X,REC_NOT_GAP|WAITING|1",
-		"p|u|S,REC_NOT_GAP|GRANTED|20",
-	}
-	if s.rangeLocks {
-		locks = slices.Insert(locks, 5, "p|PRIMARY|S,REC_NOT_GAP|GRANTED|2")
+		"p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|1", "p|PRIMARY|S,REC_NOT_GAP|GRANTED|2",
+		"p|PRIMARY|X,REC_NOT_GAP|WAITING|1", "p|u|S,REC_NOT_GAP|GRANTED|20",
 	}
 	r.await(locks, `select object_name, index_name, lock_mode, lock_status, lock_data from performance_schema.data_locks
 		where object_schema = database() order by 1, 2, 3, 5`)

@@ -39,7 +39,7 @@ func testWindowCounts(c *client) {
 	}
 }
 
-// testStoredExpressions checks that the rules of MySQL mode change no stored value, and leave an index on GREATEST usable.
+// testStoredExpressions checks that MySQL's rules change no stored value, and leave an index on GREATEST usable.
 func testStoredExpressions(c *client) {
 	c.must("CREATE TABLE pairs (a VARCHAR(9), b VARCHAR(9), g VARCHAR(9) AS (GREATEST(a, b)), KEY by_greatest (g))",
 		"INSERT INTO pairs (a, b) VALUES ('a', 'A')")

@@ -1,13 +1,8 @@
 package judge
 
 import (
-	"testing"
-
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
-	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
 // testBinaryRoundTrips reads the bytes of each column with SET NAMES binary, and writes them back as dump programs do.
@@ -61,12 +56,4 @@ func testBinaryTriggersAndEvents(c *client) {
 	c.must("SET NAMES utf8mb4", "INSERT INTO trip VALUES ()")
 	assert.Equal(c.t, "[E9]", c.try("SELECT s FROM trip"))
 	assert.Equal(c.t, "[SET @s = 'é']", c.try("SELECT event_definition FROM information_schema.events WHERE event_name = 'accent'"))
-}
-
-// Outside MySQL mode, a binary connection reads and writes UTF-8, as in release 0.6.0.
-func TestBinaryConnectionOutsideMySQLMode(t *testing.T) {
-	newSite(t, testcluster.Start(t, testcluster.Options{Compatibility: compat.Settings{Mode: compat.None}}).DSN(""), true).session(func(c *client) {
-		c.must("CREATE TABLE trip (s CHAR(2)) CHARSET latin1", "SET NAMES binary", "INSERT INTO trip VALUES ('é')")
-		assert.Equal(t, "[éE9]", c.try("SELECT CONCAT(s, HEX(s)) FROM trip"))
-	})
 }

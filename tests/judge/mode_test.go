@@ -18,7 +18,7 @@ import (
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
 
-// TestMySQLMode compares a cluster in MySQL mode with MySQL 8.4: with -judge, or else with its answers in testdata/mode.
+// TestMySQLMode compares a cluster with MySQL 8.4: with -judge, or else with its answers in testdata/mode.
 // To record them:
 //
 //	go test ./tests/judge -run TestMySQLMode -record -judge 'root@tcp(127.0.0.1:3306)/'

@@ -95,7 +95,7 @@ var exemptVariables = map[string]string{
 	"it changes only logins; see tests/process":       `scree_auto_tls`,
 	"scripts.txt has the statements that it changes":  `sql_quote_show_create`,
 	"statements.txt runs every statement with it":     `super_read_only tidb_super_read_only`,
-	"the suites of tests/sql have its other value":    `scree_compatibility`,
+	"MySQL lacks it; see TestDefaultCollations":       `scree_default_collations`,
 	"it needs a replica, and cannot be set back":      `gtid_purged`,
 	"it needs a time at which the tables had existed": `tidb_snapshot tidb_read_staleness`,
 }

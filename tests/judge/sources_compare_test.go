@@ -65,7 +65,7 @@ func openMySQLMode(t *testing.T) *server {
 	return open(t, "ours", testcluster.Start(t, testcluster.Options{}).DSN(""))
 }
 
-// TestSources evaluates every function and operator with each argument from every source, in MySQL mode and on MySQL 8.4. It
+// TestSources evaluates every function and operator with each argument from every source, on Scree and on MySQL 8.4. It
 // compares the value, the type, the collation and the coercibility.
 func TestSources(t *testing.T) {
 	oracle, ours := openOracle(t), openMySQLMode(t)

@@ -46,7 +46,7 @@ const benchFixture = `CREATE DATABASE own; USE own; SET GLOBAL time_zone = 'Euro
 	CREATE USER reader IDENTIFIED BY 'sesame'; GRANT SELECT (id, k, city) ON t TO reader;
 	GRANT SELECT ON kinds TO reader; GRANT SELECT ON v TO reader; GRANT SELECT ON nothing TO reader`
 
-// The runner of analytical queries works in MySQL mode and in a zone that is not UTC.
+// The runner of analytical queries works in a zone that is not UTC.
 func TestBenchQueries(t *testing.T) {
 	parallel(t, heavy, 5)
 	p := start(t, t.TempDir(), "--port-offset", freeOffset(t))

@@ -86,7 +86,7 @@ func (u *upgrade) requireRangeLocks() {
 			_, err := conn.ExecContext(u.t.Context(), "ROLLBACK")
 			require.NoError(u.t, errors.Join(err, conn.Close()))
 		}()
-		mustExec(u.t, conn, "SET scree_range_locks = ON", "BEGIN")
+		mustExec(u.t, conn, "BEGIN")
 		if _, err = conn.ExecContext(u.t.Context(), "SELECT * FROM account WHERE id > 2 FOR UPDATE NOWAIT"); i == 0 {
 			require.NoError(u.t, err)
 		} else {

@@ -56,7 +56,7 @@ var nodeFaults = []nodeFault{
 	}},
 }
 
-// TestNodeFaults gives one of three nodes in MySQL mode a fault, while a restricted account runs several kinds of statement at all
+// TestNodeFaults gives one of three nodes a fault, while a restricted account runs several kinds of statement at all
 // of them. The node leads either the placement drivers and all regions, or nothing. Each kind must go on at the other nodes, the
 // history must be valid, and a node that has lost its locks must not commit.
 //

@@ -10,7 +10,7 @@ import (
 	"github.com/scree-db/scree/tests/lib/deployment"
 )
 
-// TestNodeKill kills the node that issues timestamps, in MySQL mode, while a restricted account writes at all three nodes.
+// TestNodeKill kills the node that issues timestamps while a restricted account writes at all three nodes.
 // The others go on. After the restart each node has every acknowledged row, and its resources return to their level.
 func TestNodeKill(t *testing.T) {
 	parallelShort(t, light, 15)

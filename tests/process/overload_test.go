@@ -87,7 +87,7 @@ var overloadLimits = []overloadLimit{
 	}},
 }
 
-// TestOverload gives three nodes in MySQL mode at least ten times the clients that saturate them, while they lack a resource. No
+// TestOverload gives three nodes at least ten times the clients that saturate them, while they lack a resource. No
 // statement may fail unless its client gives up, no gateway may lose its lease, and the history must be valid.
 //
 // It prints the table of overload.md, and asserts no times. `make overloads` runs all cases.

@@ -240,7 +240,8 @@ func TestOffsetWithPredicateOnRows(t *testing.T) {
 	conn, err := c.DB.Conn(t.Context())
 	require.NoError(t, err)
 	defer conn.Close()
-	plan := answers(t, conn, "DO 1", []string{"EXPLAIN FORMAT=ROW SELECT v FROM t WHERE ts > '2020-01-01' ORDER BY score LIMIT 500, 10"})[0]
+	plan := answers(t, conn, "DO 1",
+		[]string{"EXPLAIN FORMAT=ROW SELECT v FROM t WHERE ts > '2020-01-01' ORDER BY score LIMIT 500, 10"})[0]
 	require.NotContains(t, strings.Join(plan, "\n"), "IndexLookUp")
 }
 

@@ -132,7 +132,7 @@ var caselessColumns = regexp.MustCompile(`(?i)` + strings.Join([]string{
 	`\.(files|func|tablespaces_extensions)\.|\.tablespace_name$|^performance_schema\.replication_|^sys\.`,
 }, "|"))
 
-// TestSystemTextTypes checks that in MySQL mode the text of system tables distinguishes case, and is an ENUM, where that of MySQL
+// TestSystemTextTypes checks that the text of system tables distinguishes case, and is an ENUM, where that of MySQL
 // 8.4 does. With -judge, it records those columns instead.
 func TestSystemTextTypes(t *testing.T) {
 	parallel(t)

@@ -25,7 +25,8 @@ func TestEstimatesOfTruncatedTimes(t *testing.T) {
 		"DATE(at)": 300, "UNIX_TIMESTAMP(at) DIV 21600": 1200, "DATE_FORMAT(at, '%Y-%m')": 11, "at + INTERVAL 1 DAY": 20_000,
 	} {
 		var id, rows, task, object, info string
-		require.NoError(t, c.DB.QueryRow("EXPLAIN FORMAT=ROW SELECT COUNT(*) FROM event GROUP BY "+key).Scan(&id, &rows, &task, &object, &info))
+		require.NoError(t, c.DB.QueryRow("EXPLAIN FORMAT=ROW SELECT COUNT(*) FROM event GROUP BY "+key).
+			Scan(&id, &rows, &task, &object, &info))
 		estimate, err := strconv.ParseFloat(rows, 64)
 		require.NoError(t, err)
 		require.True(t, groups/2 <= estimate && estimate <= 2*groups, "%s: %v groups, want about %v", key, estimate, groups)

@@ -15,7 +15,7 @@ import (
 
 // settingQueries return names and values. Other settings are left out, because they can have commands with secrets.
 var settingQueries = map[string]string{
-	"variables": `SHOW VARIABLES WHERE Variable_name IN ('scree_compatibility', 'scree_disabled_optimizations', 'sql_mode',
+	"variables": `SHOW VARIABLES WHERE Variable_name IN ('scree_default_collations', 'scree_disabled_optimizations', 'sql_mode',
 		'collation_database', 'time_zone', 'system_time_zone', 'max_execution_time', 'tidb_mem_quota_query', 'hostname')`,
 	"processes": `SELECT CASE type WHEN 'tidb' THEN 'gateways' WHEN 'tikv' THEN 'stores' ELSE 'placement drivers' END, COUNT(*)
 		FROM information_schema.cluster_info GROUP BY type`,

@@ -291,7 +291,7 @@ func (r *tablesRestore) publish(ctx context.Context) error {
 		if t.View == nil {
 			continue
 		}
-		if err := r.Catalog.RestoreView(ctx, t.Table, t.as); err != nil {
+		if err := r.Catalog.RestoreView(ctx, r.backup, t.Table, t.as); err != nil {
 			return fmt.Errorf("restore view %s.%s: %w", t.as.DB, t.as.Name, err)
 		}
 		r.added.add("VIEW", t.as, 0)

@@ -14,7 +14,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -87,11 +86,10 @@ func (s *Statement) queryColumns(query ast.ResultSetNode) ([]*schema.Column, err
 	return out, checkDistinct(out)
 }
 
-// recollateSystemText gives the copy of a system table's text column the default collation, with MySQL compatibility. The copy is
+// recollateSystemText gives the copy of a system table's text column the default collation. The copy is
 // an ordinary column, so the system table's collation would conflict with that of the other tables. A binary one does not.
 func (s *Statement) recollateSystemText(f logical.Field, ft *tipb.FieldType) error {
-	if f.Origin == nil || !f.Origin.Virtual || !schema.HasCollation(ft) || value.IsBinary(ft.Collate) ||
-		!s.Vars.Compatibility().Has(compat.CollatesCopies) {
+	if f.Origin == nil || !f.Origin.Virtual || !schema.HasCollation(ft) || value.IsBinary(ft.Collate) {
 		return nil
 	}
 	co, err := schema.DefaultCollation(ft.Charset, s.Vars.Text)

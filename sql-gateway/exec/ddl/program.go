@@ -175,7 +175,8 @@ func (s *Statement) origin(h *program.Header, db string) (schema.Origin, error) 
 	}
 	o := s.parseSettings()
 	o.Definer, o.DBCollate, o.Created = definer, found.Collate, s.Now.UnixMicro()
-	o.MySQLCollations = s.Vars.Compatibility().Has(compat.CollatesVariables)
+	o.Defaults = schema.CollationDefaultsOf(s.Vars.Text)
+	o.MySQLCollations = o.Defaults.Sets == compat.MySQLCollations
 	return *o, nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -48,7 +47,6 @@ func (s *Statement) Resolve() (run func(context.Context) (wire.OK, error), share
 		return do(schema.Session{
 			Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(),
 			Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), StoredExpr: s.storedExpr,
-			Recodes: s.Vars.Compatibility().Has(compat.RecodesDefinitions),
 		}.In(ctx))
 	}, !r.private, nil
 }

@@ -6,7 +6,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -93,7 +92,7 @@ func (s *Statement) createLikeTemporary(ctx context.Context, stmt *ast.CreateTab
 	if err != nil {
 		return nil, err
 	}
-	text, err := schema.CreateTableTextIn(like, 0, s.Now.Location(), compat.None)
+	text, err := schema.CreateTableTextIn(like, 0, s.Now.Location(), schema.ForCopies)
 	if err != nil {
 		return nil, err
 	}

@@ -138,6 +138,7 @@ func ViewColumns(fields []logical.Field) []*schema.Column {
 // viewOptions returns the definition of a view without its query.
 func (s *Statement) viewOptions(stmt *dialect.CreateViewStmt) *schema.View {
 	def := &schema.View{Charset: schema.DefaultCharset, Definer: s.User.Plain(), CheckOption: stmt.CheckOption}
+	def.Defaults = schema.CollationDefaultsOf(s.Vars.Text)
 	if d := stmt.Definer; d != nil && !d.CurrentUser {
 		def.Definer = d.Username + "@" + d.Hostname
 	}

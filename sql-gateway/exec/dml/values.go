@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -115,12 +114,10 @@ func (m *rowMaker) set(r []datum.Datum, col int, e ast.ExprNode) error {
 	return m.setExpr(r, col, e)
 }
 
-// readsAsBytes reports whether e is a literal of a binary connection that must be decoded in the character set of f. Outside MySQL
-// mode, such a connection gets UTF-8, and so sends it back.
+// readsAsBytes reports whether e is a literal of a binary connection that must be decoded in the character set of f.
 func (m *rowMaker) readsAsBytes(f *convert.Field, e ast.ExprNode) bool {
 	v, ok := astutil.Unparen(e).(*driver.ValueExpr)
-	return ok && v.Kind() == driver.KindString && v.Type.GetCollate() == "binary" && f.Recodes() &&
-		scalar.ModeOf(m.tg.env.Plan.Vars).Has(compat.RecodesBinaryNames)
+	return ok && v.Kind() == driver.KindString && v.Type.GetCollate() == "binary" && f.Recodes()
 }
 
 func (m *rowMaker) setDefault(r []datum.Datum, col int, n *ast.DefaultExpr) error {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/scree-db/scree/executor/dagjson"
 	"github.com/scree-db/scree/sql-gateway/exec/show"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -57,20 +56,16 @@ func InsertValues(stmt *ast.InsertStmt, format string) (*show.Result, error) {
 type Layout func(q *exec.Query, stats *exec.RunStats) (*show.Result, error)
 
 // Format returns the statement's format in lower case. Without a FORMAT clause it is setting, the value of explain_format. MySQL's
-// formats other than TREE have no place for measurements, so the mode chooses another format for EXPLAIN ANALYZE under them.
-func Format(stmt *ast.ExplainStmt, setting string, mode compat.Mode) string {
+// formats other than TREE have no place for measurements, so EXPLAIN ANALYZE has TREE under them.
+func Format(stmt *ast.ExplainStmt, setting string) string {
 	if stmt.Format != "" {
 		return strings.ToLower(stmt.Format)
 	}
 	format := strings.TrimSuffix(strings.ToLower(setting), "_strict")
-	switch {
-	case !stmt.Analyze || format == "tree" || format == "row":
-		return format
-	case mode.Has(compat.AnalyzesAsTree):
+	if stmt.Analyze && format != "row" {
 		return "tree"
-	default:
-		return "row"
 	}
+	return format
 }
 
 // explainedChange returns the operation of a DML statement and the target of an INSERT. Both are empty for a query.

@@ -184,9 +184,6 @@ var intType = newType(column.TypeLongLong, "binary", mysql.BinaryDefaultCollatio
 // textType has no collation, and so gets the connection's from the binder.
 var textType = newType(column.TypeVarchar, mysql.DefaultCharset, 0)
 
-// TextValue returns s as text of the connection.
-func TextValue(s string) Value { return Value{Datum: datum.NewString(s), Type: textType} }
-
 // text formats v as a string.
 func (v Value) text() string {
 	if v.Type == nil {

@@ -25,7 +25,6 @@ type loadAssigner struct {
 	builder *dml.RowBuilder
 	table   *dml.Table
 	input   *loadText
-	mode    compat.Mode
 	vars    []datum.Datum
 	names   []string             // of vars
 	text    scalar.TextCollation // of vars
@@ -53,7 +52,7 @@ type loadAssignment struct {
 }
 
 // nameOf returns the name that a user variable has in names.
-func (a *loadAssigner) nameOf(v *ast.VariableExpr) string { return "@" + a.mode.FoldName(v.Name) }
+func (a *loadAssigner) nameOf(v *ast.VariableExpr) string { return "@" + compat.FoldName(v.Name) }
 
 // variable is the place of a user variable among those that fields go to. name is in lower case, and begins with @.
 func (a *loadAssigner) variable(name string) int {

@@ -18,8 +18,6 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
-	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -110,13 +108,11 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, open f
 	if err != nil {
 		return nil, err
 	}
-	lenient := Ignores(stmt) ||
-		stmt.FileLocRef == ast.FileLocClient && !scalar.ModeOf(env.Plan.Vars).Has(compat.LoadsStrictly) // LOCAL ... REPLACE
+	lenient := Ignores(stmt)
 	if lenient {
 		env.Relax()
 	}
 	l := &loader{env: env, table: table, slab: make([]datum.Datum, 0, dml.ChunkRows*len(table.Fields))}
-	l.assign.mode = scalar.ModeOf(env.Plan.Vars)
 	columns, assigned := l.columns(table, stmt)
 	if keep {
 		l.keepStored(columns)
@@ -138,7 +134,6 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, open f
 	if err != nil {
 		return nil, err
 	}
-	l.text.mustBeValid = scalar.ModeOf(env.Plan.Vars).Has(compat.LoadsValidText)
 	l.scan, l.assign.input = newLoadScanner(l.text, format), &l.text
 	return l, nil
 }

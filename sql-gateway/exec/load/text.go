@@ -30,8 +30,6 @@ type loadText struct {
 	// decoded tells that what is no text in the file is U+FFFD.
 	decoded bool
 	binary  bool // the fields are bytes in the character sets of their columns
-	// mustBeValid is set if invalid UTF-8 fails even a lenient load.
-	mustBeValid bool
 }
 
 // newLoadText reads r in the statement's character set. A mark at the file's begin says more than the statement: Windows and
@@ -97,7 +95,7 @@ func (t *loadText) field(c *convert.Converter, f *convert.Field, s []byte) ([]by
 // check fails if a field of a UTF-8 file is invalid for the text column f. A lenient load would store only its beginning. The usual
 // cause is a file in another character set, in which that happens to many rows.
 func (t *loadText) check(f *convert.Field, s []byte) error {
-	if !t.mustBeValid || t.decoded || t.binary || f.Collator == nil || f.IsBinary() || utf8.Valid(s) {
+	if t.decoded || t.binary || f.Collator == nil || f.IsBinary() || utf8.Valid(s) {
 		return nil
 	}
 	const shown = 64

@@ -111,7 +111,7 @@ func createRoutine(kind string) func(context.Context, *request, *Result) error {
 					return err
 				}
 			}
-			create := func(r *schema.Routine) string { return schema.CreateRoutineText(r, q.Compatibility()) }
+			create := func(r *schema.Routine) string { return schema.CreateRoutineText(r, q.Style()) }
 			definition := schema.PortableRoutine(r.WithModule(module), create)
 			definition = q.programText(definition, &r.Origin, syntax.ModeOf(r.SQLMode).HasANSIQuotesMode(), headerNames)
 			text := any(definition)
@@ -155,7 +155,7 @@ func createEvent(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	create := func(r *schema.Routine) string { return schema.CreateEventText(r, zone, q.Compatibility()) }
+	create := func(r *schema.Routine) string { return schema.CreateEventText(r, zone, q.Style()) }
 	text := q.programText(schema.PortableRoutine(r, create), &r.Origin, q.hasMode("ANSI_QUOTES"), headerNames)
 	t.Add(r.Name, sysvar.PortableSQLMode(r.SQLMode), r.Schedule.TimeZone, text,
 		definitionCharset(text, r.Charset), r.Collate, r.DBCollate)

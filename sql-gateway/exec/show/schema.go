@@ -13,7 +13,6 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -130,7 +129,7 @@ func columns(_ context.Context, q *request, t *Result) error {
 		if !ok || q.stmt.Column != nil && !strings.EqualFold(q.stmt.Column.Name.L, c.Name) {
 			continue
 		}
-		typ, null := schema.TypeStringIn(c.Type, q.Compatibility()), infoschema.YesNo(c.Type.Flag&column.FlagNotNull == 0)
+		typ, null := schema.ShownType(c.Type), infoschema.YesNo(c.Type.Flag&column.FlagNotNull == 0)
 		key, def, extra := infoschema.KeyOf(c), infoschema.DefaultOf(c), any(infoschema.ExtraOf(c))
 		if extra == "" && schema.IsTemporary(tbl.ID) {
 			extra = nil // as in MySQL
@@ -146,15 +145,7 @@ func columns(_ context.Context, q *request, t *Result) error {
 
 var indexColumns = []string{"Table", "#Non_unique", "Key_name", "#Seq_in_index", "Column_name", "Collation",
 	"#Cardinality", "#Sub_part",
-	"Packed", "Null", "Index_type", "Comment", "Index_comment", "Visible", "Expression", "Clustered"}
-
-// indexHeader omits TiDB's last column in MySQL mode, because clients read the columns by position.
-func indexHeader(q *request) ([]string, error) {
-	if q.Compatibility().Has(compat.OmitsClustered) {
-		return indexColumns[:len(indexColumns)-1], nil
-	}
-	return indexColumns, nil
-}
+	"Packed", "Null", "Index_type", "Comment", "Index_comment", "Visible", "Expression"}
 
 func indexes(_ context.Context, q *request, t *Result) error {
 	tbl, err := q.table()
@@ -163,8 +154,7 @@ func indexes(_ context.Context, q *request, t *Result) error {
 	}
 	const table, nonUnique, index = 2, 3, 5
 	for _, r := range infoschema.IndexRows(q, tbl) {
-		clustered := slices.ContainsFunc(tbl.Keys(), func(ix *schema.Index) bool { return ix.Clustered && ix.Name == r[index] })
-		t.Add(slices.Concat(r[table:nonUnique+1], r[index:], []any{infoschema.YesNo(clustered)})[:len(t.Fields)]...)
+		t.Add(slices.Concat(r[table:nonUnique+1], r[index:])...)
 	}
 	return nil
 }
@@ -200,9 +190,9 @@ func createTable(ctx context.Context, q *request, t *Result) error {
 	}
 	var text string
 	if q.hasMode("ANSI") {
-		text, err = schema.StandardTableText(shown, q.Location(), q.Compatibility())
+		text, err = schema.StandardTableText(shown, q.Location(), q.Style())
 	} else {
-		text, err = schema.CreateTableTextIn(shown, next, q.Location(), q.Compatibility())
+		text, err = schema.CreateTableTextIn(shown, next, q.Location(), q.Style())
 	}
 	if err != nil {
 		return err
@@ -256,7 +246,7 @@ func createDatabase(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	t.Add(db.Name, q.quoted(q.definition(schema.CreateDatabaseText(db, q.stmt.IfNotExists, q.Compatibility()), 0)))
+	t.Add(db.Name, q.quoted(q.definition(schema.CreateDatabaseText(db, q.stmt.IfNotExists, q.Style()), 0)))
 	return nil
 }
 

@@ -19,7 +19,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -34,6 +33,8 @@ import (
 type Source interface {
 	infoschema.Source
 	LogSource
+	// Style returns the style in which definitions are shown.
+	Style() schema.Style
 	// DB returns the current database, or "" if none is selected.
 	DB() string
 	// Warnings returns the warnings of the last statement, ignoring statements that only inspect warnings.
@@ -83,7 +84,7 @@ func init() { // assigned here to avoid an initialization cycle
 		ast.ShowTables:          {header: tablesHeader, rows: tables},
 		ast.ShowTableStatus:     {columns: tableStatusColumns, rows: tableStatus},
 		ast.ShowColumns:         {header: columnsHeader, rows: columns},
-		ast.ShowIndex:           {header: indexHeader, rows: indexes},
+		ast.ShowIndex:           {columns: indexColumns, rows: indexes},
 		ast.ShowCreateTable:     {header: createTableHeader, rows: createTable},
 		ast.ShowCreateView:      {columns: createViewColumns, rows: createView},
 		ast.ShowCreateDatabase:  {columns: []string{"Database", "Create Database"}, rows: createDatabase},
@@ -153,7 +154,7 @@ func Run(ctx context.Context, src Source, stmt *ast.ShowStmt) (*Result, error) {
 	if err := k.rows(ctx, &request{src, stmt}, t); err != nil {
 		return nil, err
 	}
-	infoschema.SpellCharsets(src.Compatibility(), t.rows, func(i int) string { return t.Fields[i].Name })
+	infoschema.SpellCharsets(t.rows, func(i int) string { return t.Fields[i].Name })
 	t.filter(src.PlanContext(), stmt)
 	return t, nil
 }
@@ -180,17 +181,15 @@ func describe(src Source, stmt *ast.ShowStmt) (k handler, t *Result, err error) 
 		}
 	}
 	t = NewResult(names...)
-	if src.Compatibility().Has(compat.ExactSystemText) {
-		for i, f := range t.Fields {
-			if slices.Contains(exactColumns[stmt.Tp], f.Name) {
-				t.Fields[i].Type = infoschema.ExactText(f.Type)
-			}
+	for i, f := range t.Fields {
+		if slices.Contains(exactColumns[stmt.Tp], f.Name) {
+			t.Fields[i].Type = infoschema.ExactText(f.Type)
 		}
 	}
 	return k, t, nil
 }
 
-// exactColumns are the columns that distinguish case in MySQL mode, as those of information_schema do that they show.
+// exactColumns are the columns that distinguish case, as those of information_schema do that they show.
 var exactColumns = map[ast.ShowStmtType][]string{
 	ast.ShowTables:          {"Table_type"},
 	ast.ShowTableStatus:     {"Row_format"},

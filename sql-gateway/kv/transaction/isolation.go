@@ -2,12 +2,8 @@ package transaction
 
 import (
 	"cmp"
-	"context"
 
-	"github.com/scree-db/scree/internal/feature"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // readsCommitted reports whether each statement reads the latest committed data at the given isolation level.
@@ -26,20 +22,7 @@ func (s *State) UsesRangeLocks() bool {
 	if s.txn != nil {
 		return s.txn.ranges
 	}
-	if s.NoRangeLocks || s.snapshot != nil || s.ReadsNext() {
-		return false
-	}
-	setting := s.vars.At(sysvar.ScreeRangeLocks).Text
-	return (setting == "ON" || setting == "AUTO" && s.vars.Compatibility().Has(compat.LocksRanges)) &&
-		s.gateway.Client.Features().Active(feature.RangeLocks)
-}
-
-// CheckSetting refuses to switch range locks on before the cluster supports them.
-func CheckSetting(ctx context.Context, c *kvclient.Client, name, val string) error {
-	if name != "scree_range_locks" || val != "ON" {
-		return nil
-	}
-	return c.Features().Require(ctx, feature.RangeLocks)
+	return !s.NoRangeLocks && s.snapshot == nil && !s.ReadsNext()
 }
 
 // nextIsolation returns the isolation level of a transaction that starts now. BEGIN may have fixed it already.

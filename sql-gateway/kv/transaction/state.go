@@ -62,7 +62,7 @@ type State struct {
 	Control kvclient.ResourceControl
 	// Locks may be nil.
 	Locks LockLog
-	// NoRangeLocks overrides scree_range_locks, for a session whose changes were serialized elsewhere.
+	// NoRangeLocks is set for the session of a replica, whose changes were serialized elsewhere.
 	NoRangeLocks bool
 	// HasSessionLocks reports whether the session holds locks that outlast its transactions. It may be nil.
 	HasSessionLocks func() bool

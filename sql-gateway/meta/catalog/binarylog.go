@@ -11,7 +11,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
@@ -59,7 +58,7 @@ func (r *replay) add(db, text string) *changes.Statement {
 // addProgram appends a statement with the source text of a stored program, and returns it.
 func (r *replay) addProgram(db, text string, o *schema.Origin) *changes.Statement {
 	s := r.add(db, text)
-	s.SQLMode, s.Collation = o.SQLMode, o.Collate
+	s.SQLMode, s.Collation, s.UTF8MB4Collation = o.SQLMode, o.Collate, cmp.Or(o.Defaults.UTF8MB4, s.UTF8MB4Collation)
 	return s
 }
 
@@ -238,7 +237,7 @@ func (r *replay) createRoutine(p *schema.Routine) {
 }
 
 func replicaRoutine(p *schema.Routine) string {
-	return schema.PortableRoutine(p, func(r *schema.Routine) string { return schema.CreateRoutineText(r, compat.None) })
+	return schema.PortableRoutine(p, func(r *schema.Routine) string { return schema.CreateRoutineText(r, schema.ForCopies) })
 }
 
 // replicaEvent returns the statement that creates an event on a replica, and its time zone. That is the offset of the event's zone
@@ -247,7 +246,7 @@ func replicaEvent(p *schema.Routine) (text, zone string) {
 	start := time.UnixMicro(cmp.Or(p.Schedule.At, p.Schedule.Starts)).In(sysvar.ZoneOrUTC(p.Schedule.TimeZone))
 	_, offset := start.Zone()
 	create := func(r *schema.Routine) string {
-		return schema.CreateEventText(r, time.FixedZone("", offset), compat.None)
+		return schema.CreateEventText(r, time.FixedZone("", offset), schema.ForCopies)
 	}
 	text, zone = schema.PortableRoutine(p, create), start.Format("-07:00")
 	if zone != p.Schedule.TimeZone {

@@ -298,7 +298,7 @@ type edit struct {
 
 // logTable has replicas create a table that comes with its rows.
 func (e *edit) logTable(t *schema.Table) error {
-	text, err := schema.CreateTableTextIn(t, 0, time.UTC, compat.None)
+	text, err := schema.CreateTableTextIn(t, 0, time.UTC, schema.ForCopies)
 	e.logged = &changes.SchemaChange{Statement: &changes.Statement{DB: t.DB, Text: text, TimeZone: "+00:00"}, Filled: t.ID}
 	if err != nil {
 		return err

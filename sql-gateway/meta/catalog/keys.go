@@ -17,6 +17,7 @@ var (
 	collateKey  = []byte("m_c")
 
 	compatibilityKey   = []byte("m_cm")
+	oldCollationsKey   = []byte("m_ce")
 	accountsVersionKey = []byte("m_uv")
 
 	recoveryEpochKey = []byte("m_f")
@@ -86,8 +87,9 @@ const (
 var kinds = []kind{
 	{string(versionKey), single, false},         // schema version, decimal
 	{string(globalIDKey), single, false},        // greatest id given out, to a database, table, partition, routine or job, decimal
-	{string(collateKey), single, false},         // "mysql" in a cluster with MySQL's default collations
-	{string(compatibilityKey), single, false},   // name of the compatibility mode; missing: none
+	{string(collateKey), single, false},         // scree_default_collations; missing: that of the preset
+	{string(compatibilityKey), single, false},   // name of the compat.Preset; missing: none
+	{string(oldCollationsKey), single, false},   // schema.CollationDefaults as JSON
 	{string(recoveryEpochKey), single, false},   // recoveryepoch.Epoch of the last repair as JSON
 	{string(lastFlashbackKey), single, false},   // lastFlashback as JSON
 	{string(restoreKey), single, false},         // marker of an online restore: coordination.Restore as JSON

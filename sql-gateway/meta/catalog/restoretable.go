@@ -9,7 +9,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -73,6 +72,11 @@ func (c *Catalog) PrepareRestored(
 		now := parent(f.Parent())
 		key.RefDB, key.RefTable = now.DB, now.Name
 		t.ForeignKeys[i] = &key
+	}
+	t.Triggers = slices.Clone(t.Triggers)
+	for i, tr := range t.Triggers {
+		t.Triggers[i] = new(*tr)
+		t.Triggers[i].Defaults = from.collationsOf(tr.Defaults)
 	}
 	if err := c.reserved.reserveTable(ctx, t); err != nil {
 		return nil, err
@@ -174,7 +178,7 @@ func (c *Catalog) RestoreDatabase(ctx context.Context, from *Backup, old *schema
 		if db.ID, err = e.newID(); err != nil {
 			return err
 		}
-		e.logStatement(name, schema.CreateDatabaseText(&db, false, compat.None))
+		e.logStatement(name, schema.CreateDatabaseText(&db, false, schema.ForCopies))
 		e.replay().add(name, "CREATE DATABASE "+schema.ReplicaDatabaseOptions(&db))
 		return e.putDatabase(&db)
 	})
@@ -187,8 +191,9 @@ func (e *edit) logStatement(db, text string) {
 }
 
 // RestoreView adds a view from a backup. References to the view's original database are redirected to the new one.
-func (c *Catalog) RestoreView(ctx context.Context, old *schema.Table, as schema.TableName) error {
+func (c *Catalog) RestoreView(ctx context.Context, from *Backup, old *schema.Table, as schema.TableName) error {
 	def := *old.View
+	def.Defaults = from.collationsOf(def.Defaults)
 	if !strings.EqualFold(old.DB, as.DB) {
 		var err error
 		if def.Select, err = replaceDatabase(def.Select, old.DB, as.DB); err != nil {
@@ -248,7 +253,7 @@ func (c *Catalog) RestoreRoutine(ctx context.Context, from *Backup, old *schema.
 			return schema.NewError(mysql.ErrSpAlreadyExists, old.Kind, old.Name)
 		}
 		r := *old
-		r.DBID, r.DB = d.ID, d.Name
+		r.DBID, r.DB, r.Defaults = d.ID, d.Name, from.collationsOf(r.Defaults)
 		if r.ID, err = e.newID(); err != nil {
 			return err
 		}
@@ -275,7 +280,7 @@ func PartRanges(ctx context.Context, store Store, ts uint64, names []schema.Tabl
 		return nil, err
 	}
 	p := partRanges{keysOf(policyPrefix)}
-	p.add(versionKey, globalIDKey, collateKey, compatibilityKey)
+	p.add(versionKey, globalIDKey, collateKey, compatibilityKey, oldCollationsKey)
 	for _, name := range names {
 		db, err := s.RealDatabase(name.DB)
 		if err != nil {

@@ -36,9 +36,9 @@ var diffKinds = []string{
 	databasePrefix, tablePrefix, routinePrefix, policyPrefix, resourceGroupPrefix, watchPrefix, bindingPrefix, accountPrefix,
 }
 
-// diffKindOf returns the element of diffKinds that a key belongs to, or "". compatibilityKey is a kind of its own.
+// diffKindOf returns the element of diffKinds that a key belongs to, or "". The compatibilityKeys are a kind of their own.
 func diffKindOf(key []byte) string {
-	if bytes.Equal(key, compatibilityKey) {
+	if slices.ContainsFunc(compatibilityKeys, func(k []byte) bool { return bytes.Equal(key, k) }) {
 		return string(compatibilityKey)
 	}
 	for _, prefix := range diffKinds {

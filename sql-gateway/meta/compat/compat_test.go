@@ -21,7 +21,6 @@ func TestValueSpellsOnlyCharsets(t *testing.T) {
 		{"character_set_client", "utf8", "utf8mb3"}, {"TABLE_COLLATION", "utf8_bin", "utf8mb3_bin"}, {"Charset", "utf8", "utf8mb3"},
 		{"Collation", "utf8mb4_bin", "utf8mb4_bin"}, {"Collation", "utf8mb3_bin", "utf8mb3_bin"}, {"TABLE_NAME", "utf8_bin", "utf8_bin"},
 	} {
-		require.Equal(t, c[2], MySQL.Value(c[0], c[1]))
-		require.Equal(t, c[1], None.Value(c[0], c[1]))
+		require.Equal(t, c[2], Value(c[0], c[1]))
 	}
 }

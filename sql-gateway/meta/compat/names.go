@@ -20,11 +20,10 @@ var nameCollator = sync.OnceValue(func() value.Collator {
 	return c
 })
 
-// FoldName returns the form in which the names of variables and prepared statements are compared. It has lower case, and in MySQL
-// mode no accents.
-func (m Mode) FoldName(name string) string {
+// FoldName returns the form in which the names of variables and prepared statements are compared. It has lower case and no accents.
+func FoldName(name string) string {
 	return strings.Map(func(r rune) rune {
-		if m.Has(FoldsAccents) && r >= utf8.RuneSelf && r < utf8.RuneError {
+		if r >= utf8.RuneSelf && r < utf8.RuneError {
 			r = rune(binary.BigEndian.Uint16(nameCollator().AppendKey(nil, utf8.AppendRune(nil, r))))
 		}
 		return unicode.ToLower(r)

@@ -1,38 +1,74 @@
 package compat
 
+import (
+	"cmp"
+	"fmt"
+)
+
+// The values of scree_default_collations.
+const (
+	MySQLCollations  = "mysql"
+	BinaryCollations = "binary"
+)
+
+// The values of explain_format with which a cluster can be created.
+const (
+	MySQLColumns = "TRADITIONAL"
+	TiDBColumns  = "ROW"
+)
+
 // DefaultCollation is MySQL's default collation of utf8mb4.
 const DefaultCollation = "utf8mb4_0900_ai_ci"
 
-// Settings are what a cluster stores about its compatibility.
+// Settings are the defaults of system variables that a cluster keeps in its catalog, and so in its backups. An empty field stands
+// for MySQL's value.
 type Settings struct {
-	Mode Mode
-	// MySQLCollations selects MySQL's default collations in any mode. It is fixed when the cluster is created.
-	MySQLCollations bool
+	// DefaultCollations is the value of scree_default_collations.
+	DefaultCollations string
+	// ExplainFormat is the default of explain_format.
+	ExplainFormat string
 }
 
-// HasMySQLCollations reports whether character sets have MySQL's default collations rather than the binary ones.
-func (s Settings) HasMySQLCollations() bool { return s.MySQLCollations || s.Mode.Has(IgnoresCase) }
+// Preset returns the settings for a value of the option compatibility, which may be empty.
+func Preset(name string) (Settings, error) {
+	switch name {
+	case "":
+		return Settings{}, nil
+	case "mysql":
+		return Settings{MySQLCollations, MySQLColumns}, nil
+	case "none":
+		return Settings{BinaryCollations, TiDBColumns}, nil
+	}
+	return Settings{}, fmt.Errorf("unknown compatibility %q: want none or mysql", name)
+}
+
+// Complete returns the settings without empty fields.
+func (s Settings) Complete() Settings {
+	return Settings{cmp.Or(s.DefaultCollations, MySQLCollations), cmp.Or(s.ExplainFormat, MySQLColumns)}
+}
 
 // Collation returns the default collation of utf8mb4.
 func (s Settings) Collation() string {
-	if s.HasMySQLCollations() {
-		return DefaultCollation
+	if s.DefaultCollations == BinaryCollations {
+		return "utf8mb4_bin"
 	}
-	return "utf8mb4_bin"
+	return DefaultCollation
 }
 
-// Defaults returns the default values of the system variables that depend on the settings. Variables that it omits have their usual
-// defaults. number and release are the arguments of Mode.Version.
-func (s Settings) Defaults(number, release string) map[string]string {
-	vars := map[string]string{Variable: s.Mode.String(), "version": s.Mode.Version(number, release), "innodb_version": s.Mode.number()}
-	if !s.HasMySQLCollations() {
-		vars["scree_default_collations"] = "binary"
-		for _, name := range []string{"default_collation_for_utf8mb4", "collation_server", "collation_database", "collation_connection"} {
-			vars[name] = s.Collation()
-		}
+// GreetingCollation returns the ID of Collation, which the handshake announces. Some clients adopt it for their connection.
+func (s Settings) GreetingCollation() uint8 {
+	if s.DefaultCollations == BinaryCollations {
+		return 46
 	}
-	if !s.Mode.Has(ExplainsAsMySQL) {
-		vars["explain_format"] = "ROW"
+	return 255
+}
+
+// Defaults returns the default values of the system variables that depend on the settings.
+func (s Settings) Defaults() map[string]string {
+	s = s.Complete()
+	vars := map[string]string{"scree_default_collations": s.DefaultCollations, "explain_format": s.ExplainFormat}
+	for _, name := range []string{"default_collation_for_utf8mb4", "collation_server", "collation_database", "collation_connection"} {
+		vars[name] = s.Collation()
 	}
 	return vars
 }

@@ -14,7 +14,7 @@ import (
 // Name is the name of the database.
 const Name = "information_schema"
 
-// caseless is the collation of strings here, utf8mb4_general_ci, unless InMode replaces it. It yields to those of other columns.
+// caseless is the collation of strings here, utf8mb4_general_ci, unless refineTexts replaces it. It yields to other columns'.
 const caseless = -45
 
 // Tables makes the definitions, for catalog.Options.Virtual.
@@ -26,6 +26,7 @@ func Tables() []*schema.Table {
 		performanceDefinitions(), sysViews())
 	for i, t := range out {
 		t.ID = -int64(i) - 1 // below all others that the catalog gives out, and never 0
+		refineTexts(t)
 	}
 	return out
 }

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -54,11 +53,8 @@ func partitionRow(src *scope, t *schema.Table, id int64, name, position, method,
 }
 
 // createOptions returns the Create_options value of SHOW TABLE STATUS.
-func createOptions(t *schema.Table, mode compat.Mode) string {
-	var words []string
-	if mode.Has(compat.ShowsStorageOptions) {
-		words = t.Storage.CreateOptions()
-	}
+func createOptions(t *schema.Table) string {
+	words := t.Storage.CreateOptions()
 	if t.Partitioning != nil {
 		words = append(words, "partitioned")
 	}

@@ -62,7 +62,7 @@ func isDefiner(access *account.Access, r *schema.Routine) bool {
 func routines(src *scope) []Row {
 	var rows []Row
 	src.eachRoutine(func(r *schema.Routine, shown bool) {
-		of := typeRow(r.Returns, src.Compatibility())
+		of := typeRow(r.Returns)
 		body := TextOrNull(r.Body)
 		if !shown {
 			body = nil
@@ -85,7 +85,7 @@ func parameters(src *scope) []Row {
 	var rows []Row
 	src.eachRoutine(func(r *schema.Routine, _ bool) {
 		add := func(at int, mode, name any, ft *tipb.FieldType) {
-			row := append(Row{catalogName, r.DB, r.Name, int64(at), mode, name}, typeRow(ft, src.Compatibility())...)
+			row := append(Row{catalogName, r.DB, r.Name, int64(at), mode, name}, typeRow(ft)...)
 			rows = append(rows, append(row, r.Kind))
 		}
 		if r.Returns != nil {
@@ -99,7 +99,7 @@ func parameters(src *scope) []Row {
 }
 
 // typeRow returns the columns from DATA_TYPE to DTD_IDENTIFIER of ROUTINES and PARAMETERS.
-func typeRow(ft *tipb.FieldType, mode compat.Mode) Row {
+func typeRow(ft *tipb.FieldType) Row {
 	if ft == nil {
 		return nil
 	}
@@ -113,7 +113,7 @@ func typeRow(ft *tipb.FieldType, mode compat.Mode) Row {
 	if schema.HasCollation(ft) {
 		cs, collation = ft.Charset, schema.CollationName(ft)
 	}
-	return Row{schema.TypeName(ft), chars, octets, precision, scale, fsp, cs, collation, schema.TypeStringIn(ft, mode)}
+	return Row{schema.TypeName(ft), chars, octets, precision, scale, fsp, cs, collation, schema.ShownType(ft)}
 }
 
 // events returns the events of the databases on which the user has the EVENT privilege.
@@ -134,7 +134,7 @@ func events(src *scope) []Row {
 		rows = append(rows, Row{
 			catalogName, r.DB, r.Name, r.Definer, s.TimeZone, "SQL", r.Body, kind,
 			timeOrNull(s.At, zone), TextOrNull(s.Every), TextOrNull(s.Unit), sysvar.PortableSQLMode(r.SQLMode),
-			timeOrNull(s.Starts, zone), timeOrNull(s.Ends, zone), src.Compatibility().EventStatus(s.Status), completion,
+			timeOrNull(s.Starts, zone), timeOrNull(s.Ends, zone), compat.EventStatus(s.Status), completion,
 			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), nil, r.Comment, int64(0),
 			r.Charset, r.Collate, r.DBCollate,
 		})

@@ -51,8 +51,6 @@ type Source interface {
 	Cluster() Cluster
 	// WarnIncomplete adds a warning to the statement that rows are missing because of err.
 	WarnIncomplete(err error)
-	// Compatibility returns the session's mode.
-	Compatibility() compat.Mode
 	// Variables lists the system variables, by name.
 	Variables(global bool) [][2]string
 	// Status lists the status variables, of the server or of the session alone, by name.
@@ -77,16 +75,16 @@ const catalogName = "def"
 // Rows makes the rows of a table of this package, but perhaps for those that filter excludes. filter may be nil.
 func Rows(ctx context.Context, t *schema.Table, src Source, filter schema.NameFilter) ([]Row, error) {
 	rows, err := produce(ctx, t, src, filter)
-	SpellCharsets(src.Compatibility(), rows, func(i int) string { return t.Columns[i].Name })
+	SpellCharsets(rows, func(i int) string { return t.Columns[i].Name })
 	return rows, err
 }
 
-// SpellCharsets gives the character sets and collations in rows the names that they have in mode. name returns that of a column.
-func SpellCharsets(mode compat.Mode, rows []Row, name func(column int) string) {
+// SpellCharsets gives the character sets and collations in rows the names of MySQL 8.4. name returns that of a column.
+func SpellCharsets(rows []Row, name func(column int) string) {
 	for _, row := range rows {
 		for i, v := range row {
-			if text, ok := v.(string); ok && mode.Charset(text) != text {
-				row[i] = mode.Value(name(i), text)
+			if text, ok := v.(string); ok && compat.Charset(text) != text {
+				row[i] = compat.Value(name(i), text)
 			}
 		}
 	}
@@ -312,16 +310,12 @@ func tableRow(src Source, t *schema.Table, autoInc func(*schema.Table) uint64) R
 		engine, created = "InnoDB", time.Unix(t.Created, 0).UTC()
 	}
 	count, width, data, index := sizeOf(src, t, t.ID)
-	format := "Compact"
-	if src.Compatibility().Has(compat.ShowsStorageOptions) {
-		format = t.Storage.Format()
-	}
 	var auto any
 	if t.AutoColumn() != nil {
 		auto = autoInc(t)
 	}
-	return Row{catalogName, t.DB, t.Name, TableType(t.Virtual, false), engine, uint64(10), format, count, width, data,
-		uint64(0), index, uint64(0), auto, created, nil, nil, t.Collate, nil, createOptions(t, src.Compatibility()), t.Comment, t.ID}
+	return Row{catalogName, t.DB, t.Name, TableType(t.Virtual, false), engine, uint64(10), t.Storage.Format(), count, width, data,
+		uint64(0), index, uint64(0), auto, created, nil, nil, t.Collate, nil, createOptions(t), t.Comment, t.ID}
 }
 
 func columns(src *scope) []Row {
@@ -329,7 +323,7 @@ func columns(src *scope) []Row {
 	src.eachTable(true, func(t *schema.Table) {
 		for _, c := range src.Columns(t) {
 			if p, ok := PrivilegesOn(src.Access(), t, c); ok {
-				rows = append(rows, columnRow(t, c, p, src.Compatibility()))
+				rows = append(rows, columnRow(t, c, p))
 			}
 		}
 	})
@@ -352,7 +346,7 @@ func geometryColumns(src *scope) (rows []Row) {
 	return rows
 }
 
-func columnRow(t *schema.Table, c *schema.Column, privileges string, mode compat.Mode) Row {
+func columnRow(t *schema.Table, c *schema.Column, privileges string) Row {
 	chars, octets := textLengths(c.Type)
 	precision, scale := numericPrecision(c.Type)
 	var fsp, cs, collation, srid any
@@ -367,7 +361,7 @@ func columnRow(t *schema.Table, c *schema.Column, privileges string, mode compat
 		srid = int64(id)
 	}
 	return Row{catalogName, t.DB, t.Name, c.Name, int64(c.Offset + 1), DefaultOf(c), YesNo(c.Type.Flag&column.FlagNotNull == 0),
-		schema.TypeName(c.Type), chars, octets, precision, scale, fsp, cs, collation, schema.TypeStringIn(c.Type, mode),
+		schema.TypeName(c.Type), chars, octets, precision, scale, fsp, cs, collation, schema.ShownType(c.Type),
 		KeyOf(c), ExtraOf(c), privileges, c.Comment, GenerationOf(c), srid}
 }
 

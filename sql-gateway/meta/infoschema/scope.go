@@ -108,6 +108,6 @@ func (s *scope) entries(virtual bool) []*schema.Entry {
 // eachTable calls f for the definitions of entries.
 func (s *scope) eachTable(virtual bool, f func(*schema.Table)) {
 	for _, e := range s.entries(virtual) {
-		f(InMode(e.Table(), s.Compatibility()))
+		f(e.Table())
 	}
 }

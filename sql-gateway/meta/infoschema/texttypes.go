@@ -7,11 +7,10 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// In MySQL mode, the columns below are compared as MySQL's are. An entry is the name of a column in upper case, which applies to
+// The columns below are compared as MySQL's are. An entry is the name of a column in upper case, which applies to
 // information_schema and mysql, or DATABASE.TABLE.COLUMN or DATABASE.COLUMN.
 var (
 	// objectNames distinguish accents but not case, and sort an underscore before letters. MySQL has utf8mb3_tolower_ci for them
@@ -53,31 +52,25 @@ const referentialRules = "NO ACTION,RESTRICT,CASCADE,SET NULL,SET DEFAULT"
 // The IDs of utf8mb4_0900_as_ci, utf8mb3_bin and utf8mb4_bin in a field type.
 const objectName, exactWord, exactText = -305, -83, -46
 
-// InMode returns a system table with the column types that it has in mode. It returns other tables unchanged.
-func InMode(t *schema.Table, mode compat.Mode) *schema.Table {
-	if !mode.Has(compat.ExactSystemText) || !t.Virtual || t.View != nil {
-		return t
+// refineTexts gives the listed columns of a new system table their types.
+func refineTexts(t *schema.Table) {
+	if t.View != nil {
+		return
 	}
-	out := *t
-	out.Columns = slices.Clone(t.Columns)
-	for i, c := range t.Columns {
+	for _, c := range t.Columns {
 		name := strings.ToUpper(c.Name)
 		keys := []string{t.DB + "." + t.Name + "." + name, t.DB + "." + name}
 		if t.DB == Name || t.DB == SystemName {
 			keys = append(keys, name)
 		}
-		if ft := typeInMode(c.Type, keys); ft != nil {
-			out.Columns[i] = new(*c)
-			out.Columns[i].Type = ft
-		}
+		c.Type = refinedType(c.Type, keys)
 	}
-	return &out
 }
 
-// typeInMode returns the type that replaces ft for a column that is listed under one of keys, and otherwise nil.
-func typeInMode(ft *tipb.FieldType, keys []string) *tipb.FieldType {
+// refinedType returns the type that replaces ft for a column that is listed under one of keys, and otherwise ft.
+func refinedType(ft *tipb.FieldType, keys []string) *tipb.FieldType {
 	if ft.Collate != caseless {
-		return nil
+		return ft
 	}
 	for _, key := range keys {
 		switch members := exactEnums[key]; {
@@ -93,7 +86,7 @@ func typeInMode(ft *tipb.FieldType, keys []string) *tipb.FieldType {
 			return ExactText(ft)
 		}
 	}
-	return nil
+	return ft
 }
 
 func recollated(ft *tipb.FieldType, charset string, collation int32) *tipb.FieldType {

@@ -39,6 +39,8 @@ func (c *Checker) Check(node ast.StmtNode) error {
 		return c.Check(n.Stmt)
 	case *ast.TraceStmt:
 		return c.Check(n.Stmt)
+	case *dialect.SetStmt:
+		return c.set(n)
 	case *ast.ShowStmt:
 		return c.show(n)
 	case *ast.UseStmt:

@@ -1,9 +1,11 @@
 package schema
 
 import (
+	"cmp"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // CollationID returns the ID of the named collation, negated as in field types.
@@ -39,17 +41,42 @@ func ResolveCharset(cs, collate, defCharset, defCollate string) (string, string,
 }
 
 // UTF8MB4Collation and DefaultCollations name the system variables that select the default collation of a character set.
-// DefaultCollations follows from the cluster's compat.Settings; its value LikeMySQL selects MySQL's defaults.
 const (
 	UTF8MB4Collation  = "default_collation_for_utf8mb4"
 	DefaultCollations = "scree_default_collations"
-	LikeMySQL         = "mysql"
 )
+
+// CollationDefaults are values of DefaultCollations and UTF8MB4Collation. A view or a stored program records those of its creation,
+// because they decide the collation of CONVERT(... USING), of introducers and of functions such as USER(). Both fields are set, or
+// neither.
+type CollationDefaults struct {
+	Sets    string `json:"sets"`
+	UTF8MB4 string `json:"utf8mb4"`
+}
+
+// CollationDefaultsOf reads the defaults with get, which reads system variables.
+func CollationDefaultsOf(get func(string) string) CollationDefaults {
+	return CollationDefaults{get(DefaultCollations), get(UTF8MB4Collation)}
+}
+
+// Or returns d, or other if d is zero.
+func (d CollationDefaults) Or(other CollationDefaults) CollationDefaults { return cmp.Or(d, other) }
+
+// Get returns the value of one of the two variables, and "" for others.
+func (d CollationDefaults) Get(name string) string {
+	switch name {
+	case DefaultCollations:
+		return d.Sets
+	case UTF8MB4Collation:
+		return d.UTF8MB4
+	}
+	return ""
+}
 
 // DefaultCollation returns the default collation of a character set. get reads system variables.
 func DefaultCollation(charset string, get func(string) string) (*value.Collation, error) {
 	find := value.DefaultCollation
-	if get(DefaultCollations) == LikeMySQL {
+	if get(DefaultCollations) == compat.MySQLCollations {
 		find = value.MySQLDefaultCollation
 	}
 	co, err := find(charset)

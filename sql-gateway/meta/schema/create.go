@@ -173,7 +173,7 @@ func (b *tableBuilder) column(def *ast.ColumnDef) (*Column, error) {
 			ft.SetCollate(o.StrValue)
 		}
 	}
-	typ, err := DeclaredType(name, ft, b.Table.Charset, b.Table.Collate, b.session.Recodes)
+	typ, err := DeclaredType(name, ft, b.Table.Charset, b.Table.Collate)
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // EventKind is the Routine.Kind of an event. An event is a Routine with a Schedule.
@@ -108,7 +107,7 @@ func (s *Snapshot) Events() []*Routine {
 }
 
 // CreateEventText formats an event for SHOW CREATE EVENT. zone is the time zone of its schedule.
-func CreateEventText(r *Routine, zone *time.Location, mode compat.Mode) string {
+func CreateEventText(r *Routine, zone *time.Location, style Style) string {
 	s, text := r.Schedule, func(micros int64) string { return "'" + time.UnixMicro(micros).In(zone).Format(time.DateTime) + "'" }
 	out := "CREATE " + r.definerText() + " EVENT " + sqlquote.Identifier(r.Name) + " ON SCHEDULE "
 	if s.At != 0 {
@@ -125,7 +124,7 @@ func CreateEventText(r *Routine, zone *time.Location, mode compat.Mode) string {
 		out += " ON COMPLETION NOT PRESERVE"
 	}
 	out += map[string]string{
-		"ENABLED": " ENABLE", "DISABLED": " DISABLE", "SLAVESIDE_DISABLED": " DISABLE ON " + mode.ReplicaKeyword(),
+		"ENABLED": " ENABLE", "DISABLED": " DISABLE", "SLAVESIDE_DISABLED": " DISABLE ON " + style.replicaKeyword(),
 	}[s.Status]
 	if r.Comment != "" {
 		out += " COMMENT " + QuoteText(r.Comment)

@@ -98,6 +98,8 @@ type View struct {
 	Select                    string   `json:"select"` // SELECT text, tables qualified with their databases
 	Columns                   []string `json:"columns,omitempty"`
 	Charset, Collate, Definer string
+	// Defaults are zero in a view of a release before 0.9; see Snapshot.EarlierCollations.
+	Defaults CollationDefaults `json:"defaults,omitzero"`
 	// Algorithm and Security are empty for MySQL's defaults.
 	Algorithm string `json:"algorithm,omitempty"`
 	Security  string `json:"security,omitempty"`

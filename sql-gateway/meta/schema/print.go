@@ -8,32 +8,29 @@ import (
 	"time"
 
 	"github.com/pingcap/tidb/pkg/parser/charset"
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/beyond"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// CreateTableText prints a table for a copy, which may be Scree in either mode. nextID, when not 0, is the AUTO_INCREMENT value.
+// CreateTableText prints a table for a copy, with all its storage options. nextID, when not 0, is the AUTO_INCREMENT value.
 func CreateTableText(t *Table, nextID uint64) string {
-	return definitionsText(t, compat.None) + optionsText(t, nextID, compat.None, t.storageText(true)) + t.placingText()
+	return definitionsText(t, ForCopies) + optionsText(t, nextID, ForCopies, t.storageText(true)) + t.placingText()
 }
 
 // createTableText prints a table as SHOW CREATE TABLE does.
-func createTableText(t *Table, nextID uint64, mode compat.Mode) string {
+func createTableText(t *Table, nextID uint64, style Style) string {
 	storage := ""
-	if mode.Has(compat.ShowsStorageOptions) {
+	if style != ForCopies {
 		storage = t.storageText(false)
 	}
-	return definitionsText(t, mode) + optionsText(t, nextID, mode, storage) + t.placingText()
+	return definitionsText(t, style) + optionsText(t, nextID, style, storage) + t.placingText()
 }
 
 // StandardTableText is CreateTableTextIn for the SQL mode ANSI, which omits the options of the table and of its keys.
-func StandardTableText(t *Table, zone *time.Location, mode compat.Mode) (string, error) {
+func StandardTableText(t *Table, zone *time.Location, style Style) (string, error) {
 	t, err := t.Clone().inZone(zone)
 	if err != nil {
 		return "", err
@@ -48,11 +45,11 @@ func StandardTableText(t *Table, zone *time.Location, mode compat.Mode) (string,
 			placing = placing[:parts[i].From-1] + placing[parts[i+2].To():]
 		}
 	}
-	return definitionsText(t, mode) + placing, nil
+	return definitionsText(t, style) + placing, nil
 }
 
 // definitionsText returns CREATE TABLE up to the options.
-func definitionsText(t *Table, mode compat.Mode) string {
+func definitionsText(t *Table, style Style) string {
 	var b strings.Builder
 	b.WriteString("CREATE ")
 	if IsTemporary(t.ID) {
@@ -63,7 +60,7 @@ func definitionsText(t *Table, mode compat.Mode) string {
 		if i > 0 {
 			b.WriteString(",\n")
 		}
-		b.WriteString("  " + columnText(t, c, mode))
+		b.WriteString("  " + columnText(t, c, style))
 	}
 	for _, ix := range slices.Concat(t.withDeferred(), t.Arrays) {
 		b.WriteString(listElement(t.isOwnIndex(ix), indexText(t, ix)))
@@ -80,15 +77,15 @@ func definitionsText(t *Table, mode compat.Mode) string {
 	return b.String() + checksText(t) + "\n)"
 }
 
-func optionsText(t *Table, nextID uint64, mode compat.Mode, storage string) string {
+func optionsText(t *Table, nextID uint64, style Style, storage string) string {
 	var b strings.Builder
 	b.WriteString(" ENGINE=InnoDB")
 	if nextID > 1 {
 		b.WriteString(t.nextNumberText(nextID))
 	}
-	b.WriteString(" DEFAULT CHARSET=" + mode.Charset(t.Charset))
-	if !mode.Has(compat.PrintsCharsetsAsMySQL) || !impliedInMySQL(t.Charset, t.Collate) {
-		b.WriteString(collateClause(" COLLATE=", mode.Charset(t.Collate)))
+	b.WriteString(" DEFAULT CHARSET=" + style.charset(t.Charset))
+	if !style.omits(t.Charset, t.Collate) {
+		b.WriteString(collateClause(" COLLATE=", style.charset(t.Collate)))
 	}
 	b.WriteString(storage)
 	return b.String() + commentClause(" COMMENT=", t.Comment, tableCommentMax)
@@ -105,38 +102,27 @@ func QuoteText(s string) string { return "'" + textEscapes.Replace(s) + "'" }
 // textEscapes are those of MySQL's own SHOW CREATE TABLE.
 var textEscapes = strings.NewReplacer(`\`, `\\`, `'`, `''`, "\x00", `\0`, "\n", `\n`, "\r", `\r`)
 
-// impliedInMySQL reports whether MySQL omits a collation after its character set. It always names those of utf8mb4, whose default
-// depends on the session.
-func impliedInMySQL(set, collation string) bool {
-	return set != DefaultCharset && isMySQLDefault(set, collation)
-}
-
-func isMySQLDefault(set, collation string) bool {
-	usual, err := value.MySQLDefaultCollation(set)
-	return err == nil && usual.Name == collation
-}
-
 // collationText returns the clauses for the character set and the collation of a text column.
-func collationText(t *Table, c *Column, mode compat.Mode) (text string) {
+func collationText(t *Table, c *Column, style Style) (text string) {
 	name := CollationName(c.Type)
 	namesSet, namesCollation := c.Type.Charset != t.Charset, name != t.Collate
-	if mode.Has(compat.PrintsCharsetsAsMySQL) {
+	if style != ForCopies {
 		namesSet, namesCollation = namesCollation, namesCollation || !isMySQLDefault(c.Type.Charset, name)
 	}
 	if !namesCollation {
 		return ""
 	}
 	if namesSet {
-		text = " CHARACTER SET " + mode.Charset(c.Type.Charset)
+		text = " CHARACTER SET " + style.charset(c.Type.Charset)
 	}
-	return text + collateClause(" COLLATE ", mode.Charset(name))
+	return text + collateClause(" COLLATE ", style.charset(name))
 }
 
-func columnText(t *Table, c *Column, mode compat.Mode) string {
+func columnText(t *Table, c *Column, style Style) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s", sqlquote.Identifier(c.Name), columnTypeText(c.Type, mode))
+	fmt.Fprintf(&b, "%s %s", sqlquote.Identifier(c.Name), columnTypeText(c.Type, style))
 	if HasCollation(c.Type) {
-		b.WriteString(collationText(t, c, mode))
+		b.WriteString(collationText(t, c, style))
 	}
 	if c.Type.Charset == charset.CharsetBin && t.Charset != charset.CharsetBin && (c.Type.Tp == column.TypeEnum || c.Type.Tp == column.TypeSet) {
 		b.WriteString(" CHARACTER SET binary") // other types say it by their names
@@ -257,18 +243,18 @@ func indexText(t *Table, ix *Index) string {
 }
 
 // CreateDatabaseText prints a database as SHOW CREATE DATABASE [IF NOT EXISTS] does.
-func CreateDatabaseText(db *Database, ifNotExists bool, mode compat.Mode) string {
+func CreateDatabaseText(db *Database, ifNotExists bool, style Style) string {
 	mark := ""
 	if ifNotExists {
 		mark = "/*!32312 IF NOT EXISTS*/ "
 	}
-	implied, encryption := db.Collate == mysql.DefaultCollationName, ""
-	if mode.Has(compat.PrintsCharsetsAsMySQL) {
-		implied, encryption = impliedInMySQL(db.Charset, db.Collate), " /*!80016 DEFAULT ENCRYPTION='N' */"
+	encryption := ""
+	if style != ForCopies {
+		encryption = " /*!80016 DEFAULT ENCRYPTION='N' */"
 	}
-	text := "CREATE DATABASE " + mark + sqlquote.Identifier(db.Name) + " /*!40100 DEFAULT CHARACTER SET " + mode.Charset(db.Charset)
-	switch collation := mode.Charset(db.Collate); {
-	case implied:
+	text := "CREATE DATABASE " + mark + sqlquote.Identifier(db.Name) + " /*!40100 DEFAULT CHARACTER SET " + style.charset(db.Charset)
+	switch collation := style.charset(db.Collate); {
+	case style.omits(db.Charset, db.Collate):
 		text += " */"
 	case beyond.Collation(collation) != "": // versioned comments do not nest
 		text += " */" + collateClause(" COLLATE ", collation)

@@ -21,7 +21,7 @@ import (
 // are not valid in their character set.
 func (b *tableBuilder) recode(text string, node ast.ExprNode, ft *tipb.FieldType) (_ string, ok bool) {
 	v, ok := node.(*driver.ValueExpr)
-	if !ok || !b.session.Recodes || !isString(ft.Tp) || v.Kind() != driver.KindString && v.Kind() != driver.KindBinaryLiteral {
+	if !ok || !isString(ft.Tp) || v.Kind() != driver.KindString && v.Kind() != driver.KindBinaryLiteral {
 		return text, true
 	}
 	from, out := charset.Find(v.Type.GetCharset()), []byte(text)
@@ -39,11 +39,11 @@ func (b *tableBuilder) recode(text string, node ast.ExprNode, ft *tipb.FieldType
 	return string(out), ok
 }
 
-// DeclaredType is FieldTypeOf for a type that a user has written. If recodes is true, it decodes elements of an ENUM or SET in its
+// DeclaredType is FieldTypeOf for a type that a user has written. It decodes elements of an ENUM or SET in its
 // character set: hexadecimal and bit literals, or all if one is not UTF-8.
-func DeclaredType(name string, written *types.FieldType, cs, collate string, recodes bool) (*tipb.FieldType, error) {
+func DeclaredType(name string, written *types.FieldType, cs, collate string) (*tipb.FieldType, error) {
 	ft, err := FieldTypeOf(name, written, cs, collate)
-	if err != nil || !recodes || ft.Tp != column.TypeEnum && ft.Tp != column.TypeSet {
+	if err != nil || ft.Tp != column.TypeEnum && ft.Tp != column.TypeSet {
 		return ft, err
 	}
 	allRaw := slices.ContainsFunc(ft.Elems, func(s string) bool { return !utf8.ValidString(s) })

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -88,7 +87,7 @@ type tableDiff struct {
 func (t *Table) explicitColumnText(c *Column) string {
 	plain := *t
 	plain.Charset, plain.Collate = "", ""
-	return columnText(&plain, c, compat.None)
+	return columnText(&plain, c, ForCopies)
 }
 
 // replaceVirtualColumns gives new IDs to the columns that MySQL has as virtual ones on only one side of the change, and to those

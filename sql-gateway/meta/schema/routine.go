@@ -8,9 +8,7 @@ import (
 
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 )
 
@@ -99,7 +97,7 @@ func (s *Snapshot) PutRoutine(r *Routine) {
 func (s *Snapshot) RoutineByID(id int64) *Routine { return s.routineByID.Get(id) }
 
 // CreateRoutineText prints a routine as SHOW CREATE PROCEDURE and SHOW CREATE FUNCTION do.
-func CreateRoutineText(r *Routine, mode compat.Mode) string {
+func CreateRoutineText(r *Routine, style Style) string {
 	var b strings.Builder
 	kind := r.Kind
 	if r.Aggregate {
@@ -107,19 +105,17 @@ func CreateRoutineText(r *Routine, mode compat.Mode) string {
 	}
 	fmt.Fprintf(&b, "CREATE %s %s %s(%s)", r.definerText(), kind, sqlquote.Identifier(r.Name), r.ParamText)
 	if r.Returns != nil {
-		b.WriteString(" RETURNS " + TypeStringIn(r.Returns, mode))
+		b.WriteString(" RETURNS " + style.typeText(r.Returns))
 		if HasCollation(r.Returns) {
-			b.WriteString(" CHARSET " + mode.Charset(r.Returns.Charset))
-			usual, err := value.DefaultCollation(r.Returns.Charset)
-			asMySQL := mode.Has(compat.PrintsCharsetsAsMySQL)
-			if asMySQL {
-				usual, err = value.MySQLDefaultCollation(r.Returns.Charset)
-			}
-			inherits := strings.HasPrefix(r.DBCollate, r.Returns.Charset+"_") // without COLLATE, the database's applies
+			b.WriteString(" CHARSET " + style.charset(r.Returns.Charset))
 			name := CollationName(r.Returns)
-			unusual := err != nil || name != usual.Name
-			if name != r.DBCollate && (unusual || inherits) || unusual && asMySQL { // MySQL would not inherit it
-				b.WriteString(" COLLATE " + mode.Charset(name))
+			implied := name == r.DBCollate // without COLLATE, the database's applies to its character set
+			if style != ForCopies {        // but not in MySQL
+				isUsual := isMySQLDefault(r.Returns.Charset, name)
+				implied = isUsual && (implied || style == AsMySQL && !strings.HasPrefix(r.DBCollate, r.Returns.Charset+"_"))
+			}
+			if !implied {
+				b.WriteString(" COLLATE " + style.charset(name))
 			}
 		}
 	}

@@ -14,8 +14,6 @@ type Session struct {
 	ZeroDates bool
 	// Collation is the collation of strings that expressions convert from numbers and dates; "" means the default.
 	Collation string
-	// Recodes is true if constants are converted from the character set of their literal to that of their column, as in MySQL.
-	Recodes bool
 	// Zone is the time zone of TIMESTAMP defaults; nil is UTC.
 	Zone *time.Location
 	// StoredExpr returns the text and the collation to record for a new expression of a table, see Generated.Collation. nil keeps

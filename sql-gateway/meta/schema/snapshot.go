@@ -17,8 +17,11 @@ import (
 // Methods that return a Table may have to decode it; those that return an Entry do not.
 type Snapshot struct {
 	Version int64
-	// Compatibility is the cluster's. Sessions take their mode from a system variable instead.
+	// Compatibility has the cluster's settings. Sessions read system variables instead.
 	Compatibility compat.Settings
+	// EarlierCollations apply to the views and stored programs that record none, because a release before 0.9 has created them. They
+	// are zero until the global defaults first change, and those apply meanwhile.
+	EarlierCollations CollationDefaults
 
 	dbs hamt.Map[string, *database] // by lower-case name
 	// dbByID are the stored databases, without those that exist only for virtual tables.

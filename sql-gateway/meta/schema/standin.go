@@ -9,7 +9,6 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/internal/sqlquote"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/beyond"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
@@ -68,11 +67,11 @@ func tidbOption(feature, text string) string {
 	return " /*T![" + feature + "] " + text + " */"
 }
 
-func columnTypeText(ft *tipb.FieldType, mode compat.Mode) string {
+func columnTypeText(ft *tipb.FieldType, style Style) string {
 	if column.IsVector(ft) {
-		return syntax.StandIn(vectorStandIn, TypeStringIn(ft, mode), 0)
+		return syntax.StandIn(vectorStandIn, style.typeText(ft), 0)
 	}
-	return TypeStringIn(ft, mode)
+	return style.typeText(ft)
 }
 
 // collateClause returns a COLLATE clause that begins with keyword. MySQL gets its closest collation for one of MariaDB's.

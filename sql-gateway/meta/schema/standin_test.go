@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -17,7 +16,7 @@ func TestCommentsOfEarlierProgramsDoNotBecomeCode(t *testing.T) {
 		routine := &Routine{Name: "p", Kind: ProcedureKind, Body: body}
 		for _, text := range []string{
 			PortableTrigger(CreateTriggerText(table, trigger), table, trigger),
-			PortableRoutine(routine, func(r *Routine) string { return CreateRoutineText(r, compat.None) }),
+			PortableRoutine(routine, func(r *Routine) string { return CreateRoutineText(r, ForCopies) }),
 		} {
 			require.Contains(t, syntax.Reveal(text, 0), strings.Replace(body, "/*M!", "/* !", 1))
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 )
 
-// StorageOptions configure InnoDB, and have no effect here. MySQL mode reports them, so that schema tools find what they have
+// StorageOptions configure InnoDB, and have no effect here. They are reported, so that schema tools find what they have
 // declared. Release 0.7.0 drops them when it alters the table. Zero values mean the default.
 type StorageOptions struct {
 	RowFormat     string `json:"row_format,omitempty"` // a value of rowFormats

@@ -9,7 +9,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // setTimeDefault sets the constant default of a DATETIME or TIMESTAMP column. text is interpreted in zone.
@@ -62,13 +61,13 @@ func (c *Column) InZone(zone *time.Location) (*Column, error) {
 	return &local, nil
 }
 
-// CreateTableTextIn prints a table as SHOW CREATE TABLE does, with TIMESTAMP defaults in zone, and with the spellings of mode.
-func CreateTableTextIn(t *Table, nextID uint64, zone *time.Location, mode compat.Mode) (string, error) {
+// CreateTableTextIn prints a table as SHOW CREATE TABLE does, with TIMESTAMP defaults in zone.
+func CreateTableTextIn(t *Table, nextID uint64, zone *time.Location, style Style) (string, error) {
 	local, err := t.inZone(zone)
 	if err != nil {
 		return "", err
 	}
-	return createTableText(local, nextID, mode), nil
+	return createTableText(local, nextID, style), nil
 }
 
 // inZone is Column.InZone for all columns.

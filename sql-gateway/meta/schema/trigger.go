@@ -28,7 +28,9 @@ type Origin struct {
 	Collate   string `json:"collate"`
 	DBCollate string `json:"db_collate"`
 	Created   int64  `json:"created"` // unix microseconds
-	// MySQLCollations is set for a program that was created with compat.CollatesVariables; see VariableType.
+	// Defaults are zero in a program of a release before 0.9; see Snapshot.EarlierCollations.
+	Defaults CollationDefaults `json:"defaults,omitzero"`
+	// MySQLCollations is set if variables that name a character set have MySQL's default collation; see VariableType.
 	MySQLCollations bool `json:"mysql_collations,omitempty"`
 }
 

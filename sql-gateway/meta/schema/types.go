@@ -12,7 +12,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 const (
@@ -65,7 +64,7 @@ func (o *Origin) VariableType(name string, ft *types.FieldType) (*tipb.FieldType
 	if usual, err := value.MySQLDefaultCollation(ft.GetCharset()); err == nil && o.MySQLCollations && usual.Charset != set {
 		set, collation = usual.Charset, usual.Name
 	}
-	return DeclaredType(name, ft, set, collation, o.MySQLCollations)
+	return DeclaredType(name, ft, set, collation)
 }
 
 func isString(tp int32) bool {
@@ -313,17 +312,6 @@ func TypeString(ft *tipb.FieldType) string {
 		s += " zerofill"
 	}
 	return s
-}
-
-// TypeStringIn is TypeString in a compatibility mode.
-func TypeStringIn(ft *tipb.FieldType, mode compat.Mode) string {
-	text := TypeString(ft)
-	if !mode.HidesWidth(ft) {
-		return text
-	}
-	name, rest, _ := strings.Cut(text, "(")
-	_, attributes, _ := strings.Cut(rest, ")")
-	return name + attributes
 }
 
 // TypeName is the bare name of a type: "bigint".

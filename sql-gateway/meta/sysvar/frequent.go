@@ -1,10 +1,6 @@
 package sysvar
 
-import (
-	"time"
-
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
-)
+import "time"
 
 // Frequent identifies a variable that nearly every statement reads, often several times. Sessions cache the parsed values in an
 // array, because looking them up by name would take a significant share of a short statement's time.
@@ -26,10 +22,8 @@ const (
 	NetReadTimeout
 	NetWriteTimeout
 	OptimizerSwitch
-	ScreeCompatibility
 	ScreeDisabledOptimizations
 	ScreeMemoryWaitTimeout
-	ScreeRangeLocks
 	ScreeVectorsAsText
 	SQLBigSelects
 	SQLLogBin
@@ -71,10 +65,8 @@ var frequentNames = [frequentCount]string{
 	NetReadTimeout:                   "net_read_timeout",
 	NetWriteTimeout:                  "net_write_timeout",
 	OptimizerSwitch:                  "optimizer_switch",
-	ScreeCompatibility:               compat.Variable,
 	ScreeDisabledOptimizations:       "scree_disabled_optimizations",
 	ScreeMemoryWaitTimeout:           "scree_memory_wait_timeout",
-	ScreeRangeLocks:                  "scree_range_locks",
 	ScreeVectorsAsText:               "scree_vectors_as_text",
 	SQLBigSelects:                    "sql_big_selects",
 	SQLLogBin:                        "sql_log_bin",

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -22,8 +22,8 @@ type Options struct {
 	Store Store
 	// SetGC stores a garbage collection setting. The owner reports the resulting value through Show.
 	SetGC func(ctx context.Context, name, val string) error
-	// SetCompatibility stores the cluster's compatibility mode. The owner reports the result through SetDefaults.
-	SetCompatibility func(ctx context.Context, mode compat.Mode) error
+	// Collations stores the default collations.
+	Collations CollationStore
 	// Check, if not nil, rejects values that this gateway does not support.
 	Check func(ctx context.Context, name, val string) error
 	// Changed, if not nil, is called for each new value, in the order of the changes. It runs under the mutex of Globals.
@@ -36,6 +36,14 @@ type Options struct {
 type Store interface {
 	SetVariables(ctx context.Context, values map[string]string) error
 	ResetVariables(ctx context.Context, names ...string) error
+}
+
+// CollationStore keeps the default collations with the schema. catalog.Catalog implements it.
+type CollationStore interface {
+	// KeepCollations is called with the current defaults before they change.
+	KeepCollations(ctx context.Context, now schema.CollationDefaults) error
+	// SetDefaultCollations stores scree_default_collations. The owner reports the result through Globals.SetDefaults.
+	SetDefaultCollations(ctx context.Context, name string) error
 }
 
 // Globals holds the global variable values, with which new sessions start. SET GLOBAL stores a value in the cluster, and every
@@ -107,11 +115,14 @@ func (g *Globals) set(ctx context.Context, d *Definition, val string, to dialect
 	if d.gc {
 		return g.opts.SetGC(ctx, d.Name, val)
 	}
-	if d.Name == compat.Variable {
-		if to != dialect.ForGlobal {
-			return sqlerr.NotSupported("%s for a single gateway", d.Name)
-		}
-		return g.opts.SetCompatibility(ctx, compat.Of(val))
+	if d.Name == schema.DefaultCollations && to != dialect.ForGlobal {
+		return sqlerr.NotSupported("%s for a single gateway", d.Name)
+	}
+	if err := g.keepCollations(ctx, d.Name); err != nil {
+		return err
+	}
+	if d.Name == schema.DefaultCollations {
+		return g.opts.Collations.SetDefaultCollations(ctx, val)
 	}
 	if g.opts.Check != nil {
 		if err := g.opts.Check(ctx, d.Name, val); err != nil {
@@ -127,8 +138,22 @@ func (g *Globals) set(ctx context.Context, d *Definition, val string, to dialect
 	return nil
 }
 
+// keepCollations lets existing views and stored programs keep their collations when a variable changes.
+func (g *Globals) keepCollations(ctx context.Context, name string) error {
+	if name != schema.DefaultCollations && name != schema.UTF8MB4Collation {
+		return nil
+	}
+	return g.opts.Collations.KeepCollations(ctx, g.Collations())
+}
+
+// Collations returns the default collations.
+func (g *Globals) Collations() schema.CollationDefaults { return schema.CollationDefaultsOf(g.text) }
+
 // reset removes the stored value of a variable and its linked variables: SET GLOBAL name = DEFAULT.
 func (g *Globals) reset(ctx context.Context, name string) error {
+	if err := g.keepCollations(ctx, name); err != nil {
+		return err
+	}
 	names := []string{name}
 	for other := range linked(name, "", g.text) {
 		names = append(names, other)

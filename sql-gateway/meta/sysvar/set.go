@@ -11,7 +11,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -121,7 +120,7 @@ func (s *setExecution) assign(ctx context.Context, a *ast.VariableAssignment, to
 
 // system validates the value for a system variable and queues the assignment.
 func (s *setExecution) system(ctx context.Context, d *Definition, node ast.ExprNode, to dialect.Scope) error {
-	if _, isDefault := node.(*ast.DefaultExpr); isDefault && to == dialect.ForGlobal && !d.gc && d.Name != compat.Variable {
+	if _, isDefault := node.(*ast.DefaultExpr); isDefault && to == dialect.ForGlobal && !d.gc && d.Name != schema.DefaultCollations {
 		s.queue(func() error { return s.globals.reset(ctx, d.Name) })
 		return nil
 	}

@@ -25,6 +25,10 @@ const (
 // ExchangeStores is the name by which a plan asks its session for the number of stores that may exchange rows. Users do not see it.
 const ExchangeStores = "scree_exchange_stores"
 
+// Earlier is the prefix of the names by which a plan asks its session for the values of schema.Snapshot.EarlierCollations.
+// Users do not see them.
+const Earlier = "earlier "
+
 // VectorSearchEffort trades time for the recall of a vector index; see vectorindex.Query.Effort.
 const (
 	VectorSearchEffort        = "scree_vector_search_effort"
@@ -49,8 +53,7 @@ var effective = []*Definition{
 	text("collation_database", compat.DefaultCollation).means(checkCollation),
 	text("collation_server", compat.DefaultCollation).means(checkCollation),
 	text("default_collation_for_utf8mb4", compat.DefaultCollation).means(checkUTF8MB4Collation),
-	text("scree_default_collations", "mysql").only(ReadOnly),
-	oneOf(compat.Variable, compat.MySQL.String(), compat.None.String(), compat.MySQL.String()).only(Global),
+	oneOf("scree_default_collations", compat.MySQLCollations, compat.BinaryCollations, compat.MySQLCollations).only(Global),
 	number("connect_timeout", 10, 2, YearSeconds).only(Global),
 	number("interactive_timeout", 28_800, 1, YearSeconds),
 	onOff("local_infile", "ON").only(Global),
@@ -115,7 +118,6 @@ var effective = []*Definition{
 	number("tidb_adaptive_closest_read_threshold", 4096, 0, math.MaxInt64),
 	text("tidb_snapshot", "").only(Session),
 	onOff("tidb_skip_isolation_level_check", "OFF"),
-	oneOf("scree_range_locks", "AUTO", "OFF", "ON", "AUTO"),
 	oneOf("tidb_txn_mode", "pessimistic", "", "optimistic", "pessimistic"),
 	isolation("transaction_isolation").also("tx_isolation"),
 	isolation("tx_isolation").also("transaction_isolation"),
@@ -219,7 +221,7 @@ var computed = []*Definition{
 	text("gtid_executed", "").only(ReadOnly),
 	text("gtid_mode", "OFF").only(ReadOnly),
 	text("hostname", "").only(ReadOnly),
-	text("innodb_version", "").only(ReadOnly),
+	text("innodb_version", compat.Number).only(ReadOnly),
 	onOff("log_bin", "OFF").only(ReadOnly),
 	text("log_bin_basename", "").only(ReadOnly),
 	number("port", 0, 0, 65_535).only(ReadOnly),

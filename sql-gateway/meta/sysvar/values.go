@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 )
 
 // Values holds a session's variables: the global values at the start of the session, overridden by those that the session has set.
@@ -28,9 +26,6 @@ func (g *Globals) Values() Values {
 
 // At returns the value of a frequent variable. The result is valid until the variable is set.
 func (v Values) At(f Frequent) *Value { return &v.frequent[f] }
-
-// Compatibility returns the mode with which the session has started.
-func (v Values) Compatibility() compat.Mode { return compat.Of(v.At(ScreeCompatibility).Text) }
 
 // Get returns a value; ok is false if the variable is unknown and was never set.
 func (v Values) Get(name string) (val string, ok bool) {

@@ -9,7 +9,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
@@ -18,7 +17,7 @@ const anExpression = "<expression>"
 
 // Describe returns the definition of a table of this cluster, with TIMESTAMP defaults in UTC.
 func Describe(t *schema.Table) (Table, error) {
-	text, err := schema.CreateTableTextIn(t, 0, time.UTC, compat.None)
+	text, err := schema.CreateTableTextIn(t, 0, time.UTC, schema.ForCopies)
 	out := Table{DB: t.DB, Name: t.Name, Definition: text}
 	for _, c := range t.Named() {
 		out.Columns = append(out.Columns, Column{

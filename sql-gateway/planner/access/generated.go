@@ -81,7 +81,7 @@ func restate(c *scalar.Expr, columns map[string]*scalar.Column) *scalar.Expr {
 	})
 }
 
-// restateGreatest restates a comparison of a GREATEST that columns has with its arguments reversed, as in MySQL mode. Their order
+// restateGreatest restates a comparison of a GREATEST that columns has with its arguments reversed. Their order
 // only chooses among strings that are equal in their collation.
 func restateGreatest(c *scalar.Expr, columns map[string]*scalar.Column) *scalar.Expr {
 	if _, compares := scalar.CmpOpOf(c.Sig); !compares && c.Name != "in" || c.Args[0].Sig != tipb.ScalarFuncSig_GreatestString {

@@ -255,7 +255,7 @@ func (b *builder) view(guard *privilege.Guard, alias string, sc *scope) (logical
 	if err != nil {
 		return nil, nil, err
 	}
-	entered, restore, outer := b.ctx.view, b.UseCollation(t.View.Collate), b.viewQuery
+	entered, restore, outer := b.ctx.view, b.useCollationsOf(t.View), b.viewQuery
 	b.viewQuery = q
 	r, err := b.shareView(t, sc.locked, func() (*rel, error) {
 		if t.IsMaterialized() {

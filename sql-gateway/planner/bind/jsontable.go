@@ -74,7 +74,7 @@ func (t *jsonTableBuilder) column(c dialect.JSONColumn) (*logical.JSONColumn, er
 				return nil, err
 			}
 		}
-		if ft, err = schema.DeclaredType(c.Name, c.Type, text.Charset, value.CollationName(text.Collate), true); err != nil {
+		if ft, err = schema.DeclaredType(c.Name, c.Type, text.Charset, value.CollationName(text.Collate)); err != nil {
 			return nil, err
 		}
 		if ft = t.b.Named(ft); column.IsGeometry(ft) {

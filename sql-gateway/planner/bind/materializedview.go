@@ -44,7 +44,7 @@ func Definition(ctx *Context, view *schema.Table) (*Bound, error) {
 	}
 	defer ctx.hideTemporary()()
 	return bindToFixpoint(ctx, stmt, func(b *builder) (*Bound, error) {
-		defer b.UseCollation(view.View.Collate)()
+		defer b.useCollationsOf(view.View)()
 		r, err := b.definition(view, query)
 		if err != nil {
 			return nil, err

@@ -39,7 +39,7 @@ func bindToFixpoint[T any](ctx *Context, root ast.Node, bind func(b *builder) (T
 	}
 }
 
-// isAssigned reports whether the statement assigns a variable. name is a useKey or insertIDVar.
+// isAssigned reports whether the statement assigns a variable. name is folded, or insertIDVar.
 func (v *userVars) isAssigned(name string) bool { return v.find().writes[name] > 0 }
 
 // find returns what the statement assigns.
@@ -55,9 +55,6 @@ const insertIDVar = "LAST_INSERT_ID"
 
 // variableUses counts the reads and assignments of each user variable, and of insertIDVar.
 type variableUses struct{ reads, writes map[string]int }
-
-// useKey is the key of a user variable in variableUses and userVars.types.
-func useKey(name string) string { return compat.MySQL.FoldName(name) }
 
 func usesOf(n ast.Node) *variableUses {
 	u := new(variableUses)
@@ -82,7 +79,9 @@ func ReadsAssigned(part, stmt ast.Node) bool {
 }
 
 // AssignsVariable reports whether n assigns the user variable with the given name in lower case.
-func AssignsVariable(n ast.Node, name string) bool { return usesOf(n).writes[useKey(name)] > 0 }
+func AssignsVariable(n ast.Node, name string) bool {
+	return usesOf(n).writes[compat.FoldName(name)] > 0
+}
 
 func (u *variableUses) add(name string, assigns bool) {
 	counts := &u.reads
@@ -99,7 +98,7 @@ func (u *variableUses) visit(n ast.Node) {
 	switch n := n.(type) {
 	case *ast.VariableExpr:
 		if !n.IsSystem {
-			u.add(useKey(n.Name), n.Value != nil)
+			u.add(compat.FoldName(n.Name), n.Value != nil)
 		}
 	case *ast.FuncCallExpr:
 		if n.FnName.L == ast.LastInsertId {
@@ -110,7 +109,7 @@ func (u *variableUses) visit(n ast.Node) {
 
 // varType returns the type inferred so far for a variable that the statement assigns.
 func (b *builder) varType(name string) *tipb.FieldType {
-	if ft := b.vars.types[useKey(name)]; ft != nil {
+	if ft := b.vars.types[compat.FoldName(name)]; ft != nil {
 		return ft
 	}
 	ft := scalar.IntType() // NULL fits into every type
@@ -120,7 +119,7 @@ func (b *builder) varType(name string) *tipb.FieldType {
 	if b.vars.types == nil {
 		b.vars.types = map[string]*tipb.FieldType{}
 	}
-	b.vars.types[useKey(name)] = ft
+	b.vars.types[compat.FoldName(name)] = ft
 	return ft
 }
 
@@ -147,7 +146,7 @@ func (b *builder) varClass(ft *tipb.FieldType) *tipb.FieldType {
 func (c *clause) assign(name string, e *scalar.Expr) (*scalar.Expr, error) {
 	was := c.b.varType(name)
 	if wide := wider(was, c.b.varClass(e.Type)); wide != was {
-		c.b.vars.types[useKey(name)], c.b.vars.widened = wide, true
+		c.b.vars.types[compat.FoldName(name)], c.b.vars.widened = wide, true
 	}
 	exact := c.b.ExactQuotient(e)
 	set, err := c.b.AssignVar(name, exact)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -27,7 +28,7 @@ func (c *clause) userVariable(n *ast.VariableExpr) (*scalar.Expr, error) {
 			return nil, err
 		}
 		return c.assign(name, e)
-	case c.b.vars.isAssigned(useKey(name)):
+	case c.b.vars.isAssigned(compat.FoldName(name)):
 		return c.b.ReadVar(name, c.b.varType(name))
 	case c.where == "field list" && c.b.programsAssign(name): // in conditions it stays a constant, which an index can look up
 		if val, _ := c.b.ctx.Vars.UserVar(name); val.IsNull() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/astutil"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -76,4 +77,22 @@ func CheckViewQuery(query ast.Node) error {
 		return sqlerr.New(mysql.ErrViewSelectVariable)
 	}
 	return nil
+}
+
+// useCollationsOf replaces the connection's collation and the default collations by those of a view, until restore is called.
+func (b *builder) useCollationsOf(v *schema.View) (restore func()) {
+	outer, restoreConnection := b.Defaults, b.UseCollation(v.Collate)
+	if b.Defaults = v.Defaults; v.Materialized != nil {
+		b.Defaults = schema.CollationDefaultsOf(v.Materialized.Get)
+	}
+	if b.Defaults == (schema.CollationDefaults{}) && b.ctx.Vars != nil {
+		b.Defaults = schema.CollationDefaultsOf(func(name string) string {
+			val, _ := b.ctx.Vars.SysVar(sysvar.Earlier+name, true)
+			return val
+		})
+	}
+	return func() {
+		b.Defaults = outer
+		restoreConnection()
+	}
 }

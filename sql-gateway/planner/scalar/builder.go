@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
 // Context is what expressions are built with.
@@ -29,6 +30,8 @@ type Builder struct {
 	Ctx      *Context
 	nextID   int
 	ConnType *tipb.FieldType // of string literals
+	// Defaults replace the session's default collations within a view. They are zero elsewhere.
+	Defaults schema.CollationDefaults
 	// Frozen selects schema.FrozenRules, by which gateways of 0.8.0 compute the expressions of tables. Both releases write the same
 	// indexes during a rolling upgrade. Release 0.10 deletes this field and every branch on it.
 	Frozen bool

@@ -134,14 +134,5 @@ func (b *Builder) spelled(name string) string {
 	if b.Frozen {
 		return name
 	}
-	return compat.MySQL.Charset(name)
-}
-
-// ModeOf returns the session's compatibility mode, or compat.None if vars is nil.
-func ModeOf(vars Vars) compat.Mode {
-	if vars == nil {
-		return compat.None
-	}
-	name, _ := vars.SysVar(compat.Variable, false)
-	return compat.Of(name)
+	return compat.Charset(name)
 }

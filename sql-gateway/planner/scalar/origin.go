@@ -49,6 +49,8 @@ const (
 type TextSettings struct {
 	Connection *tipb.FieldType
 	Vars       Vars // may be nil
+	// Defaults, unless they are zero, replace those of Vars.
+	Defaults schema.CollationDefaults
 	// Frozen is Builder.Frozen.
 	Frozen bool
 	// superseded is Builder.supersedes.
@@ -186,7 +188,7 @@ func (s TextSettings) DefaultType(set string) (*tipb.FieldType, error) {
 }
 
 func (s TextSettings) variable(name string) (val string) {
-	if s.Vars != nil {
+	if val = s.Defaults.Get(name); val == "" && s.Vars != nil {
 		val, _ = s.Vars.SysVar(name, false)
 	}
 	return val
@@ -220,7 +222,7 @@ func mustCollate(origin Origin, s TextSettings) TextCollation {
 
 // TextSettings returns the settings of the expression that is being built.
 func (b *Builder) TextSettings() TextSettings {
-	return TextSettings{Connection: b.ConnType, Vars: b.Ctx.Vars, Frozen: b.Frozen, superseded: b.supersedes()}
+	return TextSettings{Connection: b.ConnType, Vars: b.Ctx.Vars, Defaults: b.Defaults, Frozen: b.Frozen, superseded: b.supersedes()}
 }
 
 // CollationOf returns the collation for an origin that names no character set.

@@ -50,7 +50,7 @@ func (c *Conn) textForm() textForm {
 	case 0:
 		return f
 	case binaryCollation:
-		f.bytesPerChar, f.ownSets = 1, c.session.ResultsInOwnCharsets()
+		f.bytesPerChar, f.ownSets = 1, true
 		return f
 	case c.text.collation:
 		return c.text

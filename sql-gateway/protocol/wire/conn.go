@@ -21,7 +21,7 @@ import (
 
 // Backend is the server behind connections.
 type Backend interface {
-	// Version is the server version of the greeting, such as "8.0.11-Scree-v0.1".
+	// Version is the server version of the greeting, such as "8.4.0-Scree-v0.9.0".
 	Version() string
 	// GreetingCollation is the ID of the server's collation in the greeting.
 	GreetingCollation() uint8
@@ -66,8 +66,6 @@ type Session interface {
 	EndCommand(abandoned bool)
 	// ResultCollation is the MySQL id of the collation that text in results is described with; 0: each column's own.
 	ResultCollation() uint16
-	// ResultsInOwnCharsets reports whether binary results have text in the character sets of their columns, instead of UTF-8.
-	ResultsInOwnCharsets() bool
 	// VectorsAsText reports whether results have the text of vectors instead of their bytes.
 	VectorsAsText() bool
 	// Location is the time zone that a time with an offset is brought to.

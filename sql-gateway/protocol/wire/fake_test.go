@@ -316,5 +316,3 @@ func typeOf(tp int32) *tipb.FieldType {
 	}
 	return ft
 }
-
-func (*fakeSession) ResultsInOwnCharsets() bool { return false }

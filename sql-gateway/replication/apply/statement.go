@@ -15,6 +15,7 @@ import (
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
+	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -155,7 +156,7 @@ func (a *Applier) configureForStatement(st *replica.Statement) error {
 		"character_set_server": serverSet, "collation_server": server,
 	}
 	if !st.Source.Scree { // a character set that is named alone has the source's default collation, not the cluster's
-		vars[schema.DefaultCollations], vars[schema.UTF8MB4Collation] = schema.LikeMySQL, "utf8mb4_general_ci"
+		vars[schema.DefaultCollations], vars[schema.UTF8MB4Collation] = compat.MySQLCollations, "utf8mb4_general_ci"
 	}
 	if st.Source.MariaDB && st.Source.AtLeast(11, 5) {
 		vars[schema.UTF8MB4Collation] = "utf8mb4_uca1400_ai_ci"

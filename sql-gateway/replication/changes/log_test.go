@@ -188,20 +188,21 @@ func TestLogRecordsRowsAndSchemaChanges(t *testing.T) {
 		"CREATE TEMPORARY TABLE own (a INT); INSERT INTO own VALUES (1)",
 		"CREATE TABLE s (b VARCHAR(5)) SELECT id FROM t",
 		"TRUNCATE TABLE t", "DROP TABLE t, s")
+	const collation = " /*!80000 COLLATE utf8mb4_0900_ai_ci */ /*M! COLLATE utf8mb4_unicode_520_nopad_ci */"
 	for _, want := range []string{
 		"test: CREATE DATABASE IF NOT EXISTS test",
 		"test: CREATE TABLE `t` (\n  `id` int(11) NOT NULL,\n  `u` int(11) DEFAULT NULL,\n  `v` varchar(10) DEFAULT NULL,\n" +
 			"  `d` int(11) GENERATED ALWAYS AS ((`u` * 2)) VIRTUAL,\n  PRIMARY KEY (`id`),\n  UNIQUE KEY `u` (`u`)\n) " +
-			"ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_0900_ai_ci",
+			"ENGINE=InnoDB DEFAULT CHARSET=utf8mb4" + collation,
 		"t ->1,10,a,20; t ->2,20,b,40",
 		"t 1,10,a,20>1,10,c,20",
 		"t 1,10,c,20>1,11,c,22",
 		"t 2,20,b,40>-; t 1,11,c,22>1,20,c,40; t ->0,11,NULL,22",
 		"test: ALTER TABLE `t` ADD COLUMN `n` int(11) DEFAULT '7'",
 		"t 1,20,c,40,7>1,20,d,40,7",
-		"test: ALTER TABLE `t` DROP COLUMN `d`, CHANGE COLUMN `v` `v` text CHARACTER SET utf8mb4 COLLATE utf8mb4_0900_ai_ci",
+		"test: ALTER TABLE `t` DROP COLUMN `d`, CHANGE COLUMN `v` `v` text CHARACTER SET utf8mb4" + collation,
 		"test: CREATE TABLE `s` (\n  `b` varchar(5) DEFAULT NULL,\n  `id` int(11) NOT NULL\n) " +
-			"ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_0900_ai_ci",
+			"ENGINE=InnoDB DEFAULT CHARSET=utf8mb4" + collation,
 		"s ->NULL,0; s ->NULL,1",
 		"test: TRUNCATE TABLE `t`",
 		"test: DROP TABLE `t`, `s`",

@@ -1,131 +1,131 @@
 # CREATE TABLE ... SELECT waits for the uncommitted rows of its source.
 
-sql a with-range-locks
+sql a
 CREATE TABLE t (id INT PRIMARY KEY, v INT);
 INSERT INTO t WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 110) SELECT i, 0 FROM n;
 ----
 OK, 0 rows affected
 OK, 110 rows affected
 
-sql a with-range-locks
+sql a
 BEGIN;
 UPDATE t SET id = id + 200, v = 1 ORDER BY id LIMIT 1;
 ----
 OK, 0 rows affected
 OK, 1 rows affected
 
-start b with-range-locks
+start b
 CREATE TABLE small SELECT * FROM t
 ----
 waits
 
-sql a with-range-locks
+sql a
 COMMIT;
 ----
 OK, 0 rows affected
 
-join b with-range-locks
+join b
 ----
 OK, 110 rows affected
 
-sql b with-range-locks
+sql b
 SELECT COUNT(*), SUM(v) FROM small;
 ----
 110	1
 
-sql a with-range-locks
+sql a
 BEGIN;
 UPDATE t SET id = id + 200, v = 1 ORDER BY id LIMIT 1;
 ----
 OK, 0 rows affected
 OK, 1 rows affected
 
-start b with-range-locks
+start b
 CREATE TEMPORARY TABLE own SELECT * FROM t
 ----
 waits
 
-sql a with-range-locks
+sql a
 COMMIT;
 ----
 OK, 0 rows affected
 
-join b with-range-locks
+join b
 ----
 OK, 110 rows affected
 
-sql b with-range-locks
+sql b
 SELECT COUNT(*), SUM(v) FROM own;
 ----
 110	2
 
 # So many rows are ingested. None remains of the attempt that has met the conflict.
-sql a with-range-locks
+sql a
 BEGIN;
 UPDATE t SET id = id + 200, v = 1 ORDER BY id LIMIT 1;
 ----
 OK, 0 rows affected
 OK, 1 rows affected
 
-start b with-range-locks
+start b
 CREATE TABLE ingested (PRIMARY KEY (id)) SELECT x.id * 1000 + y.id AS id, x.v FROM t x, t y
 ----
 waits
 
-sql a with-range-locks
+sql a
 COMMIT;
 ----
 OK, 0 rows affected
 
-join b with-range-locks
+join b
 ----
 OK, 12100 rows affected
 
-sql b with-range-locks
+sql b
 SELECT COUNT(*), SUM(v) FROM ingested;
 ----
 12100	330
 
-sql b with-range-locks
+sql b
 SET autocommit = 0;
 ----
 OK, 0 rows affected
 
-sql a with-range-locks
+sql a
 BEGIN;
 UPDATE t SET id = id + 200, v = 1 ORDER BY id LIMIT 1;
 ----
 OK, 0 rows affected
 OK, 1 rows affected
 
-start b with-range-locks
+start b
 CREATE TABLE pessimistic (PRIMARY KEY (id)) SELECT x.id * 1000 + y.id AS id, x.v FROM t x, t y
 ----
 waits
 
-sql a with-range-locks
+sql a
 COMMIT;
 ----
 OK, 0 rows affected
 
-join b with-range-locks
+join b
 ----
 OK, 12100 rows affected
 
-sql b with-range-locks
+sql b
 SELECT COUNT(*), SUM(v) FROM pessimistic;
 ----
 12100	440
 
 # Under READ COMMITTED it reads a snapshot.
-sql a with-range-locks
+sql a
 BEGIN;
 DELETE FROM t;
 ----
 OK, 0 rows affected
 OK, 110 rows affected
 
-sql b with-range-locks
+sql b
 SET autocommit = 1;
 SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED;
 CREATE TABLE unlocked SELECT * FROM t;

@@ -121,13 +121,8 @@ ERROR 3572
 ERROR 3568
 OK, 0 rows affected
 
-# Outside a transaction, a locking read waits only with range locks, as in MySQL.
-sql b ours without-range-locks
-SELECT id FROM t WHERE id = 1 FOR UPDATE;
-----
-1
-
-start b ours with-range-locks
+# Outside a transaction, a locking read waits, as in MySQL.
+start b ours
 SELECT id FROM t WHERE id = 1 FOR UPDATE
 ----
 waits
@@ -137,7 +132,7 @@ COMMIT;
 ----
 OK, 0 rows affected
 
-join b ours with-range-locks
+join b ours
 ----
 1
 

@@ -72,7 +72,7 @@ INSERT INTO t VALUES (15, 15, 0);
 ----
 OK, 1 rows affected
 
-start b with-range-locks
+start b
 INSERT INTO t SELECT MAX(id) + 10, 1, 1 FROM t WHERE id < 20
 ----
 waits
@@ -82,19 +82,19 @@ COMMIT;
 ----
 OK, 0 rows affected
 
-join b with-range-locks
+join b
 ----
 OK, 1 rows affected
 
 # A COMMIT that times out has rolled back, which error 1205 would not say.
-sql a ours with-range-locks
+sql a ours
 BEGIN;
 SELECT id FROM t FORCE INDEX (k) WHERE k = 16 FOR UPDATE;
 ----
 OK, 0 rows affected
 no rows
 
-sql b ours with-range-locks
+sql b ours
 SET innodb_lock_wait_timeout = 1;
 BEGIN;
 UPDATE t SET k = 16 WHERE id = 30;
@@ -113,7 +113,7 @@ ROLLBACK;
 OK, 0 rows affected
 
 # An autocommit upsert waits for a row that it would leave unchanged, and for one whose committed value would make it fail.
-sql a with-range-locks
+sql a
 CREATE TABLE counters (id INT PRIMARY KEY, name CHAR(1) UNIQUE, n TINYINT);
 INSERT INTO counters VALUES (1, 'a', 127);
 BEGIN;
@@ -124,65 +124,65 @@ OK, 1 rows affected
 OK, 0 rows affected
 OK, 1 rows affected
 
-start b with-range-locks
+start b
 INSERT INTO counters VALUES (2, 'a', 127) ON DUPLICATE KEY UPDATE n = VALUES(n)
 ----
 waits
 
-sql a with-range-locks
+sql a
 COMMIT;
 ----
 OK, 0 rows affected
 
-join b with-range-locks
+join b
 ----
 OK, 2 rows affected
 
-sql a with-range-locks
+sql a
 BEGIN;
 UPDATE counters SET n = 5 WHERE id = 1;
 ----
 OK, 0 rows affected
 OK, 1 rows affected
 
-start b with-range-locks
+start b
 INSERT INTO counters VALUES (2, 'a', 0) ON DUPLICATE KEY UPDATE n = n + 1
 ----
 waits
 
-sql a with-range-locks
+sql a
 COMMIT;
 ----
 OK, 0 rows affected
 
-join b with-range-locks
+join b
 ----
 OK, 2 rows affected
 
 # An upsert that finds its row by a unique key keeps others from inserting its primary key.
-sql a with-range-locks
+sql a
 BEGIN;
 INSERT INTO counters VALUES (2, 'a', 0) ON DUPLICATE KEY UPDATE n = n + 1;
 ----
 OK, 0 rows affected
 OK, 2 rows affected
 
-start b with-range-locks
+start b
 INSERT INTO counters VALUES (2, 'b', 0)
 ----
 waits
 
-sql a with-range-locks
+sql a
 COMMIT;
 ----
 OK, 0 rows affected
 
-join b with-range-locks
+join b
 ----
 OK, 1 rows affected
 
 # The smaller transaction is the victim of a deadlock, although the larger one closes the cycle.
-sql a with-range-locks
+sql a
 BEGIN;
 INSERT INTO m WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100) SELECT i FROM n;
 UPDATE counters SET n = 1 WHERE id = 1;
@@ -191,25 +191,25 @@ OK, 0 rows affected
 OK, 100 rows affected
 OK, 1 rows affected
 
-sql b with-range-locks
+sql b
 BEGIN;
 UPDATE counters SET n = 2 WHERE id = 2;
 ----
 OK, 0 rows affected
 OK, 1 rows affected
 
-start b with-range-locks
+start b
 UPDATE counters SET n = 2 WHERE id = 1
 ----
 waits
 
-sql a with-range-locks
+sql a
 UPDATE counters SET n = 1 WHERE id = 2;
 COMMIT;
 ----
 OK, 1 rows affected
 OK, 0 rows affected
 
-join b with-range-locks
+join b
 ----
 ERROR 1213

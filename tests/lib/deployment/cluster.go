@@ -53,6 +53,9 @@ func Start(t *testing.T, config Config) *Cluster {
 	c, offset := &Cluster{Config: config, Files: t.TempDir()}, ports.Offset(t)
 	offsetOf := func(i int) int { return offset + 2*i } // a placement driver has two ports
 	add := func(args ...string) {
+		if config.Binary {
+			args = append(args, "--default-collations", "binary")
+		}
 		c.Servers = append(c.Servers, newServer(t, offsetOf(len(c.Servers)), append(args, "--secure-file-priv", c.Files)))
 	}
 	var founders []string
@@ -60,10 +63,10 @@ func Start(t *testing.T, config Config) *Cluster {
 		founders = append(founders, addr(pdPort+offsetOf(i)))
 	}
 	for range config.Nodes {
-		add("node", "--compatibility", config.Compatibility, "--join", strings.Join(founders, ","))
+		add("node", "--join", strings.Join(founders, ","))
 	}
 	if config.Nodes == 0 {
-		add("playground", "--compatibility", config.Compatibility)
+		add("playground")
 	}
 	if config.Gateway {
 		add("gateway", "--pd", founders[0])

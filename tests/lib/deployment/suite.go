@@ -1,14 +1,14 @@
-// Package deployment runs SQL tests on processes of the scree binary, by default as the README recommends: three nodes in MySQL
-// mode. It does not link the server.
+// Package deployment runs SQL tests on processes of the scree binary, by default as the README recommends: three nodes without
+// flags. It does not link the server.
 //
 // The seed chooses the configuration. Eight consecutive seeds share a cluster, and the table repeats:
 //
-//	 1 to  8  three nodes, MySQL mode
-//	 9 to 16  four nodes, MySQL mode
-//	17 to 24  three nodes, no compatibility mode
-//	25 to 32  one process, MySQL mode
-//	33 to 40  one process and a second gateway, no compatibility mode
-//	41 to 48  three nodes, MySQL mode
+//	 1 to  8  three nodes
+//	 9 to 16  four nodes
+//	17 to 24  three nodes, binary collations
+//	25 to 32  one process
+//	33 to 40  one process and a second gateway, binary collations
+//	41 to 48  three nodes
 //
 // Odd seeds run while the timestamp node leads all regions, which allows commits in one phase. Even seeds run with spread leaders.
 // Afterwards each optimization of transactions must have been used, and no process may have ended or leaked resources.
@@ -29,19 +29,19 @@ type Config struct {
 	Nodes int
 	// Gateway adds a separate gateway.
 	Gateway bool
-	// Compatibility is the value of --compatibility.
-	Compatibility string
+	// Binary creates the cluster with binary default collations.
+	Binary bool
 }
 
 // Recommended is the configuration of the README.
-var Recommended = Config{Nodes: 3, Compatibility: "mysql"}
+var Recommended = Config{Nodes: 3}
 
 var configs = []Config{
 	Recommended,
-	{Nodes: 4, Compatibility: "mysql"},
-	{Nodes: 3, Compatibility: "none"},
-	{Compatibility: "mysql"},
-	{Gateway: true, Compatibility: "none"},
+	{Nodes: 4},
+	{Nodes: 3, Binary: true},
+	{},
+	{Gateway: true, Binary: true},
 	Recommended,
 }
 
@@ -56,19 +56,19 @@ func (c Config) String() string {
 	if c.Gateway {
 		name += ",gateway"
 	}
-	return name + ",compatibility=" + c.Compatibility
-}
-
-// Collation returns the default collation of the compatibility mode.
-func (c Config) Collation() string {
-	if c.Compatibility == "mysql" {
-		return "utf8mb4_0900_ai_ci"
+	if c.Binary {
+		name += ",binary"
 	}
-	return "utf8mb4_bin"
+	return name
 }
 
-// LocksRanges reports whether transactions use range locks by default.
-func (c Config) LocksRanges() bool { return c.Compatibility == "mysql" }
+// Collation returns the default collation of the cluster.
+func (c Config) Collation() string {
+	if c.Binary {
+		return "utf8mb4_bin"
+	}
+	return "utf8mb4_0900_ai_ci"
+}
 
 // Suite is a seeded workload.
 type Suite struct {

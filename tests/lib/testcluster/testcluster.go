@@ -28,7 +28,6 @@ import (
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
-	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/columnar/replicas"
@@ -43,8 +42,6 @@ type Options struct {
 	Raft   raftstore.Config
 	GC     garbage.Options
 	GCTick time.Duration // see sqlserver.Config
-	// Compatibility has the settings of a new cluster.
-	Compatibility compat.Settings
 	// ColumnsRowsMin is how many rows a scan must read for a store to copy them by columns, see replicas.Options.
 	ColumnsRowsMin int64
 	// Memory is what all statements draw on, in the gateway and in the stores; with it, they use files where there is too little.
@@ -116,7 +113,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	}
 	g, err := sqlgateway.Start(nodes, sqlserver.Config{
 		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", GCTick: o.GCTick, Changes: o.Changes, Memory: o.Memory,
-		Compatibility: o.Compatibility, LocalBackfill: o.LocalBackfill, LogBin: o.LogBin, Files: files,
+		LocalBackfill: o.LocalBackfill, LogBin: o.LogBin, Files: files,
 	})
 	require.NoError(t, err)
 	c := &Cluster{t: t, options: options, Nodes: nodes, Client: g.Client, Etcd: g.Config.Etcd, Gateway: g.SQL, gateway: g, files: files}

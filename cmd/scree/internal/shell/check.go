@@ -119,7 +119,7 @@ type checkSession struct {
 }
 
 func (c *checkSession) askComments(ctx context.Context) error {
-	limit, _ := compat.MySQL.CommentVersion()
+	limit := compat.CommentVersion
 	var later bool
 	err := c.shell.conn.QueryRowContext(ctx, fmt.Sprintf("SELECT 0 /*!%d +1 */ LIMIT 1", limit+1)).Scan(&later)
 	if c.commentVersion = limit; later {
