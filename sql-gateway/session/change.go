@@ -65,7 +65,8 @@ func (e *execution) change(p *plan) (wire.OK, error) {
 		}
 	}
 	res, err := c.run()
-	if failed := c.env.Txn.Err(); failed != nil { // the statement may have missed writes, so its own outcome means nothing
+	// The statement may have missed writes, so its own outcome means nothing.
+	if failed := c.env.Txn.Internal().Err(); failed != nil {
 		err = failed
 	}
 	e.txn.RecordRead(transaction.Change) // even a statement that fails or changes nothing has read
@@ -163,19 +164,19 @@ func (c *change) run() (res *dml.Result, err error) {
 func (c *change) runPessimistic(reads *exec.Query, write func() (*dml.Result, error)) (res *dml.Result, err error) {
 	// New rows with hidden row IDs need no locks, because no other transaction can have those IDs. An INSERT into a table without
 	// unique keys therefore makes no request, unless the transaction still needs its primary lock.
-	filter := dml.LockFilter{Tables: c.execution, SkipHiddenIDs: c.env.Txn.HoldsLocks() && c.InsertsOnly()}
+	filter := dml.LockFilter{Tables: c.execution, SkipHiddenIDs: c.env.Txn.Internal().HoldsLocks() && c.InsertsOnly()}
 	err = c.lockRows(transaction.Change, record.ExclusiveLock(c.s.vars), reads, func() (_ record.Keys, err error) {
 		txn := c.env.Txn
 		c.toLock, c.env.Found = record.KeysIn(c.keyRoom[:]), &c.toLock
 		if res, err = write(); err != nil {
 			return c.toLock, err
 		}
-		err = txn.EachWrittenSince(c.undoTo, func(written [][]byte) error {
+		err = txn.Internal().EachWrittenSince(c.undoTo, func(written [][]byte) error {
 			for _, key := range written {
 				if filter.NeedsLock(key) {
 					c.toLock.Add(txn, key)
 				} else if c.txn.DeclaresWrites() {
-					txn.DeclareWrite(key)
+					txn.Internal().DeclareWrite(key)
 				}
 			}
 			return c.ctx.Err()

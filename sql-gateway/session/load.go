@@ -114,13 +114,13 @@ func (c *change) loadOnce(stmt *ast.LoadDataStmt, file io.Reader) (*dml.Result, 
 // write if it can, and else spills.
 func (c *change) continueLoad(stmt *ast.LoadDataStmt) error {
 	if c.cleanup == nil {
-		c.cleanup = c.env.Txn.WatchCleanup()
+		c.cleanup = c.env.Txn.Internal().WatchCleanup()
 	}
 	if err := c.confirmSkipped(); err != nil {
 		return err
 	}
 	if !c.env.Txn.Bulk() && c.bulkObstacle() == "" && !c.setUsesTables(stmt) {
-		c.env.Txn.ContinueAsBulk()
+		c.env.Txn.Internal().ContinueAsBulk()
 	}
 	return nil
 }

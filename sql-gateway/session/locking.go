@@ -54,7 +54,7 @@ func (r readSession) Lock(l *exec.RowLock, rows executor.Operator) (executor.Ope
 func (c *change) GuardKeys(ctx context.Context, keys [][]byte) (exist map[string]bool, err error) {
 	e := c.execution
 	e.SetWaiting(true)
-	exist, err = c.env.Txn.Guard(ctx, keys, e.s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds())
+	exist, err = c.env.Txn.Internal().Guard(ctx, keys, e.s.vars.At(sysvar.InnodbLockWaitTimeout).Seconds())
 	e.SetWaiting(false)
 	if _, load := e.node.(*ast.LoadDataStmt); load || !e.txn.Pessimistic { // else lockRows does so
 		e.s.gw.Connections.RecordDeadlock(err)

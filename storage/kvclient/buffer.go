@@ -22,7 +22,7 @@ type buffer struct {
 	replaced []replaced
 	bytes    int    // of keys and values, including those that are spilled
 	held     int    // the memory of the entries, the undo log, and the maps of the transaction
-	pinned   int    // see Txn.Pin
+	pinned   int    // see InternalTxn.Pin
 	spill    *spill // nil: all entries are here
 	keyOrder
 }

@@ -58,7 +58,7 @@ func TestBufferAgainstMap(t *testing.T) {
 					want, written := model[k]
 					e := txn.buf.get([]byte(k))
 					require.Equal(t, written, e != nil)
-					require.Equal(t, written, txn.HasWrites(KeyRange{[]byte(k), []byte(k + "\x00")}))
+					require.Equal(t, written, txn.Internal().HasWrites(KeyRange{[]byte(k), []byte(k + "\x00")}))
 					if written {
 						require.Equal(t, want, string(e.val))
 					}

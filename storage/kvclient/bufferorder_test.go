@@ -50,7 +50,7 @@ func TestBufferRunsAgainstMap(t *testing.T) {
 			}
 			if rng.IntN(10) == 0 {
 				if rng.IntN(2) == 0 {
-					txn.HasWrites(KeyRange{})
+					txn.Internal().HasWrites(KeyRange{})
 				}
 				txn.RollbackTo(savepoint)
 				for _, n := range fresh {
@@ -65,16 +65,16 @@ func TestBufferRunsAgainstMap(t *testing.T) {
 					want = append(want, string(numberKey(n)))
 				}
 			}
-			for key := range txn.Writes(KeyRange{numberKey(from), numberKey(to)}) {
+			for key := range txn.Internal().Writes(KeyRange{numberKey(from), numberKey(to)}) {
 				forward = append(forward, string(key))
 			}
-			for key := range txn.WritesBackward(KeyRange{numberKey(from), numberKey(to)}) {
+			for key := range txn.Internal().WritesBackward(KeyRange{numberKey(from), numberKey(to)}) {
 				backward = append(backward, string(key))
 			}
 			slices.Reverse(backward)
 			require.Equal(t, want, forward)
 			require.Equal(t, want, backward)
-			require.GreaterOrEqual(t, txn.CountWrites(KeyRange{numberKey(from), numberKey(to)}), len(want))
+			require.GreaterOrEqual(t, txn.Internal().CountWrites(KeyRange{numberKey(from), numberKey(to)}), len(want))
 			if runs = max(runs, len(txn.buf.older)+1); round%100 == 0 {
 				require.Equal(t, opened, drain(open))
 				open = txn.buf.seek(KeyRange{}, round%200 == 0)
@@ -95,11 +95,11 @@ func TestScanDoesNotCopyWrites(t *testing.T) {
 	allocated := func(size int) uint64 {
 		rng, txn := rand.New(rand.NewPCG(5, 6)), newTxn()
 		write := func() { require.NoError(t, txn.Set(numberKey(rng.Int()), []byte("v"))) }
-		txn.Reserve(size + 1000)
+		txn.Internal().Reserve(size + 1000)
 		for range size {
 			write()
 		}
-		txn.HasWrites(KeyRange{})
+		txn.Internal().HasWrites(KeyRange{})
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		for i := range 1000 {
@@ -133,7 +133,7 @@ func BenchmarkWriteAndSeek(b *testing.B) {
 					txn.buf = buffer{}
 				}
 				key := numberKey(rng.Int())
-				if err := txn.Set(key, val); err != nil || !txn.HasWrites(KeyRange{Start: key}) {
+				if err := txn.Set(key, val); err != nil || !txn.Internal().HasWrites(KeyRange{Start: key}) {
 					b.Fatal(err)
 				}
 			}

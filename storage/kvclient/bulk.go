@@ -49,9 +49,7 @@ func (c *Client) BeginBulk(ctx context.Context) (*Txn, error) {
 
 // SwitchToBulk makes an optimistic transaction a bulk write, if it has not yet written or locked anything. It reports whether the
 // transaction is a bulk write. No read of the transaction may be in progress.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) SwitchToBulk() bool {
+func (t InternalTxn) SwitchToBulk() bool {
 	if len(t.buf.entries) > 0 {
 		return t.Bulk()
 	}
@@ -59,11 +57,9 @@ func (t *Txn) SwitchToBulk() bool {
 }
 
 // ContinueAsBulk is SwitchToBulk for a transaction that may have writes in memory. Its scans no longer show them.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ContinueAsBulk() bool {
+func (t InternalTxn) ContinueAsBulk() bool {
 	if t.bulk == nil && t.pess == nil && t.guard == nil && !t.Spilled() && len(t.references)+len(t.removals) == 0 {
-		t.bulk = &bulk{t: t}
+		t.bulk = &bulk{t: t.Txn}
 	}
 	return t.Bulk()
 }
@@ -93,7 +89,7 @@ func (t *Txn) Flush(ctx context.Context) error {
 	if err := b.await(); err != nil {
 		return err
 	}
-	if err := t.EnsureSnapshot(ctx); err != nil {
+	if err := t.Internal().EnsureSnapshot(ctx); err != nil {
 		return err
 	}
 	f := b.newFlush()

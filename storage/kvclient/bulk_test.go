@@ -99,7 +99,7 @@ func TestBulkKeepsWriteOptions(t *testing.T) {
 	txn, err := c.BeginBulk(ctx)
 	require.NoError(t, err)
 	txn.SetPriority(kvrpcpb.CommandPri_High)
-	txn.SetResourceControl(func() *kvrpcpb.ResourceControlContext {
+	txn.Internal().SetResourceControl(func() *kvrpcpb.ResourceControlContext {
 		return &kvrpcpb.ResourceControlContext{ResourceGroupName: "etl"}
 	})
 	require.NoError(t, txn.Set([]byte("a"), []byte("1")))

@@ -67,9 +67,7 @@ type Cleanup struct {
 }
 
 // WatchCleanup returns the Cleanup of t, whose start timestamp must be final. The caller must call Await after t has ended.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) WatchCleanup() *Cleanup {
+func (t InternalTxn) WatchCleanup() *Cleanup {
 	w := &Cleanup{c: t.c, startTS: t.startTS}
 	t.c.cleanups.Store(t.startTS, w)
 	return w

@@ -41,15 +41,15 @@ type committer struct {
 	fence       Fence                // may be nil
 	lease       Lease                // may be nil
 	references  map[string]Reference // checked between the two phases
-	waived      *KeySet              // see Txn.WaiveReferences
+	waived      *KeySet              // see InternalTxn.WaiveReferences
 	spill       *spill               // has further references; may be nil
 	reads       []*read              // validated between the two phases; see Txn.SetSerializable
 	rangeLocks  *rangeLocks
 	locked      []storage.ReadRange // checked between the two phases; see RangeLock
 	// blockedMax is how long a prewrite waits for the locks of other transactions.
 	blockedMax time.Duration
-	yields     bool // see Txn.Yield
-	impatient  bool // see Txn.Impatient
+	yields     bool // see InternalTxn.Yield
+	impatient  bool // see InternalTxn.Impatient
 	opts       *TxnOptions
 	// wantsBarrier asks for a read barrier at the unused timestamp, because the next transaction may speculate too.
 	wantsBarrier bool
@@ -179,7 +179,7 @@ func (t *Txn) newCommitter() *committer {
 		lease: t.lease,
 	}
 	if t.single && !t.first.deferred {
-		cm.floor = t.SnapshotTS()
+		cm.floor = t.Internal().SnapshotTS()
 	}
 	if t.impatient {
 		cm.blockedMax, cm.impatient = ImpatientWait, true

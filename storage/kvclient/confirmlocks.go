@@ -12,15 +12,15 @@ import (
 // confirmLocks is the commit of a transaction without writes. What it has read under its locks is consistent only if it has held
 // them all the time. toLockedKeys sends a request for all keys that it has locked.
 func (t *Txn) confirmLocks(ctx context.Context, toLockedKeys func(sendKeys) error) error {
-	if s := t.speculation; s != nil && s.failure == nil && t.HasRanges() { // one request checks both
-		t.ProtectRanges([]RangeLock{{KeyRange: pointRange(s.key)}}, t.startTS)
+	if s := t.speculation; s != nil && s.failure == nil && t.Internal().HasRanges() { // one request checks both
+		t.Internal().ProtectRanges([]RangeLock{{KeyRange: pointRange(s.key)}}, t.startTS)
 		t.speculation = nil
 	}
-	if err := t.Confirm(ctx); err != nil {
+	if err := t.Internal().Confirm(ctx); err != nil {
 		return err
 	}
 	if t.pess == nil || !t.single { // the locks of a single query were held when it ended
-		if err := t.CheckRanges(ctx); err != nil {
+		if err := t.Internal().CheckRanges(ctx); err != nil {
 			return err
 		}
 	}

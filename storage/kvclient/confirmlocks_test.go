@@ -41,8 +41,8 @@ func TestCommitWithoutWritesConfirmsLocks(t *testing.T) {
 		for i := range 3 {
 			require.NoError(t, txn.Lock(t.Context(), [][]byte{stubKey(i)}, time.Second))
 		}
-		txn.Weigh()
-		txn.RelyOnLocks()
+		txn.Internal().Weigh()
+		txn.Internal().RelyOnLocks()
 		if err := txn.Commit(t.Context()); lost == nil {
 			require.NoError(t, err)
 		} else {

@@ -23,9 +23,7 @@ import (
 var errDeferredSnapshot = errors.New("kvclient: read from a deferred snapshot")
 
 // EnsureSnapshot gets the snapshot, if TxnOptions.DeferSnapshot has deferred it.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) EnsureSnapshot(ctx context.Context) error {
+func (t InternalTxn) EnsureSnapshot(ctx context.Context) error {
 	if !t.first.deferred {
 		return nil
 	}
@@ -34,9 +32,7 @@ func (t *Txn) EnsureSnapshot(ctx context.Context) error {
 
 // FirstSnapshotTS is StartTS, or the timestamp that a deferred snapshot has got. After EnsureSnapshot, it covers all commits that
 // were acknowledged before the transaction began.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) FirstSnapshotTS() uint64 { return max(t.startTS, t.first.ts) }
+func (t InternalTxn) FirstSnapshotTS() uint64 { return max(t.startTS, t.first.ts) }
 
 // setDeferredSnapshot makes a new timestamp the snapshot, also in saved views. It becomes the start timestamp too, unless a store
 // may have a lock with the old one.
@@ -56,13 +52,13 @@ func (t *Txn) retryWithSnapshot(ctx context.Context, try func() error) error {
 	if _, conflict := errors.AsType[*WriteConflictError](err); !conflict || !t.first.deferred {
 		return err
 	}
-	if err := t.EnsureSnapshot(ctx); err != nil {
+	if err := t.Internal().EnsureSnapshot(ctx); err != nil {
 		return err
 	}
 	return try()
 }
 
-// speculation is the one read that an optimistic transaction may make at its deferred snapshot; see Txn.ReadSpeculatively.
+// speculation is the one read that an optimistic transaction may make at its deferred snapshot; see InternalTxn.ReadSpeculatively.
 type speculation struct {
 	key, val []byte
 	failure  error // of the validation; final, since the caller may have ignored it
@@ -76,9 +72,7 @@ const speculationPause = time.Second
 // write the key, the value is compared with the current one. An outdated value fails that call, Confirm and Commit with
 // *WriteConflictError. The caller must not expose what it has read, or an error that follows from it, before one of these two has
 // succeeded.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ReadSpeculatively(ctx context.Context, key []byte) error {
+func (t InternalTxn) ReadSpeculatively(ctx context.Context, key []byte) error {
 	t.speculates = t.pess == nil && t.opts.DeferSnapshot && t.opts.LocalReads && !t.c.speculation.active(t.c.opts.Now)
 	if !t.speculates || !t.first.deferred || t.speculation != nil {
 		return nil
@@ -121,18 +115,16 @@ func (t *Txn) commitBuffer(ctx context.Context) error {
 		return commit()
 	}
 	if s := t.speculation; s != nil && (s.failure != nil || t.buf.get(s.key) == nil) {
-		if err := t.EnsureSnapshot(ctx); err != nil {
+		if err := t.Internal().EnsureSnapshot(ctx); err != nil {
 			return err
 		}
 	}
 	err := t.retryWithSnapshot(ctx, commit)
 	if _, exists := errors.AsType[*KeyExistsError](err); exists && t.speculation != nil { // the key may stem from an outdated value
-		return cmp.Or(t.EnsureSnapshot(ctx), err)
+		return cmp.Or(t.Internal().EnsureSnapshot(ctx), err)
 	}
 	return err
 }
 
 // Speculates reports whether the transaction has a speculative read that is not validated yet.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Speculates() bool { return t.speculation != nil }
+func (t InternalTxn) Speculates() bool { return t.speculation != nil }

@@ -80,9 +80,7 @@ func (c *Client) ResolvePrimariesIn(ctx context.Context, ranges []KeyRange) erro
 
 // DependsOn reports whether the transaction has locked its primary key in r and writes a key outside r. After such a commit,
 // DeleteRange of r needs ResolvePrimariesIn.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) DependsOn(r KeyRange) bool {
+func (t InternalTxn) DependsOn(r KeyRange) bool {
 	if t.pess == nil || t.pess.primary == nil || !r.contains(t.pess.primary) {
 		return false
 	}

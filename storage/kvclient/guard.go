@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// guards are the locks of Txn.Guard. They have no entries in the buffer, because Commit does not write them.
+// guards are the locks of InternalTxn.Guard. They have no entries in the buffer, because Commit does not write them.
 type guards struct {
 	pessimism
 	keys map[string]struct{}
@@ -21,9 +21,7 @@ type guards struct {
 // Optimistic transactions can also guard keys. Commit does not write these locks and does not verify that they were held
 // throughout; they are lost if a region's leader fails. Use them only for conditions that Commit checks anyway, such as those of
 // KeepReference, so that a conflicting transaction waits instead of failing.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exist map[string]bool, err error) {
+func (t InternalTxn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exist map[string]bool, err error) {
 	if err := t.EnsureSnapshot(ctx); err != nil {
 		return nil, err
 	}
@@ -42,7 +40,8 @@ func (t *Txn) Guard(ctx context.Context, keys [][]byte, wait time.Duration) (exi
 		}
 	}
 	l := &lockCall{
-		t: t, p: &t.guard.pessimism, mode: lockedWith, wait: wait, until: t.c.opts.Now().Add(wait), reads: true, onlyExisting: true,
+		t: t.Txn, p: &t.guard.pessimism, mode: lockedWith, wait: wait, until: t.c.opts.Now().Add(wait),
+		reads: true, onlyExisting: true,
 	}
 	for len(fresh) > 0 {
 		l.partly = false

@@ -27,9 +27,7 @@ type intents struct {
 
 // DeclareWrite notes that a pessimistic transaction has written a key that it does not lock. LockIntents takes an intent on it. The
 // key must not change.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) DeclareWrite(key []byte) {
+func (t InternalTxn) DeclareWrite(key []byte) {
 	t.observeKey(key, false)
 	s := &t.ranges
 	s.mu.Lock()
@@ -48,9 +46,7 @@ func (t *Txn) DeclareWrite(key []byte) {
 }
 
 // HasPendingIntents reports whether LockIntents may have to make a request.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) HasPendingIntents() bool {
+func (t InternalTxn) HasPendingIntents() bool {
 	t.ranges.mu.Lock()
 	defer t.ranges.mu.Unlock()
 	return len(t.ranges.pending) > 0 || t.ranges.sending != nil
@@ -58,9 +54,7 @@ func (t *Txn) HasPendingIntents() bool {
 
 // LockIntents takes the intents on all declared keys. It waits for the range locks of other transactions, and fails like Lock. If
 // beside is not nil, it runs meanwhile, so that its requests share the round trip.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) LockIntents(ctx context.Context, wait time.Duration, beside func() error) error {
+func (t InternalTxn) LockIntents(ctx context.Context, wait time.Duration, beside func() error) error {
 	s := &t.ranges
 	s.stopFlush()
 	s.dropUnwritten()
@@ -106,7 +100,7 @@ func (s *rangeLocks) dropUnwritten() {
 	defer s.mu.Unlock()
 	s.pending = slices.DeleteFunc(s.pending, func(r storage.ReadRange) bool {
 		if !r.IsPoint() {
-			s.escalated[string(r.Start)] = s.t.HasWrites(KeyRange{r.Start, r.End})
+			s.escalated[string(r.Start)] = s.t.Internal().HasWrites(KeyRange{r.Start, r.End})
 			return !s.escalated[string(r.Start)]
 		}
 		return s.t.buf.get(r.Start) == nil
@@ -121,9 +115,7 @@ func (s *rangeLocks) rolledBack() {
 
 // LockIntentsLater is LockIntents in the background, after a delay; see intentQueue. It goes on waiting until the transaction needs
 // the intents itself. The transaction does not wait for it, so it cannot be part of a deadlock.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) LockIntentsLater() {
+func (t InternalTxn) LockIntentsLater() {
 	s := &t.ranges
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 )
 
 // KeySet is a set of keys that spills like the transaction that has made it. A failure of its files fails the transaction; see
-// Txn.Err. It belongs to the transaction's goroutine, and must not be used after the transaction's end.
+// InternalTxn.Err. It belongs to the transaction's goroutine, and must not be used after the transaction's end.
 type KeySet struct {
 	t    *Txn
 	buf  buffer
@@ -15,9 +15,7 @@ type KeySet struct {
 }
 
 // NewKeySet returns an empty set.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) NewKeySet() *KeySet { return &KeySet{t: t} }
+func (t InternalTxn) NewKeySet() *KeySet { return &KeySet{t: t.Txn} }
 
 // keySetShare is the fraction, 1/4, of Options.SpillBytes that a set holds in memory.
 const keySetShare = 4
@@ -25,7 +23,7 @@ const keySetShare = 4
 // Add adds a copy of key.
 func (s *KeySet) Add(key []byte) {
 	at, found := s.buf.find(key)
-	if found || s.t.Err() != nil {
+	if found || s.t.Internal().Err() != nil {
 		return
 	}
 	s.buf.place(entry{key: bytes.Clone(key), op: kvrpcpb.Op_Put}, at)
@@ -43,7 +41,7 @@ func (s *KeySet) Add(key []byte) {
 // Contains reports whether key has been added.
 func (s *KeySet) Contains(key []byte) (bool, error) {
 	if _, found := s.buf.find(key); found || len(s.runs) == 0 {
-		return found, s.t.Err()
+		return found, s.t.Internal().Err()
 	}
 	_, found, err := s.runs.get(key)
 	return found, s.t.buf.spill.fail(err)
@@ -51,7 +49,7 @@ func (s *KeySet) Contains(key []byte) (bool, error) {
 
 // Each calls f with the keys in ascending order, in batches that fit in memory. f must not add keys.
 func (s *KeySet) Each(f func(keys [][]byte) error) error {
-	if err := s.t.Err(); err != nil {
+	if err := s.t.Internal().Err(); err != nil {
 		return err
 	}
 	if len(s.runs) == 0 {

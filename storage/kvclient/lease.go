@@ -22,9 +22,7 @@ type Lease interface {
 
 // SetLease makes the transaction's locks name a lease, and lets it commit only at a timestamp that the lease covers. It must
 // precede the first lock.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) SetLease(l Lease) {
+func (t InternalTxn) SetLease(l Lease) {
 	t.lease, t.source = l, l.ID().Field()
 }
 

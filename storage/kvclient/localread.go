@@ -64,15 +64,13 @@ func (c *Client) barriersOf(store uint64) *leaderBarriers {
 }
 
 // Replicas returns the replicas for a small read at ReadTS through another Snapshot than the transaction's.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Replicas() ReadFrom { return t.replicasAt(t.snap.ts) }
+func (t InternalTxn) Replicas() ReadFrom { return t.replicasAt(t.snap.ts) }
 
 func (t *Txn) replicasAt(ts uint64) ReadFrom {
 	switch {
 	case !t.opts.LocalReads:
 		return FromLeader
-	case t.single || ts != t.SnapshotTS():
+	case t.single || ts != t.Internal().SnapshotTS():
 		return fromLocalIfCovered
 	}
 	return fromLocal

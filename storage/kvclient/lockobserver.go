@@ -7,9 +7,7 @@ type LockObserver interface {
 }
 
 // ObserveLocks reports the transaction's later pessimistic locks, range locks and intents to o.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ObserveLocks(o LockObserver) { t.observer = o }
+func (t InternalTxn) ObserveLocks(o LockObserver) { t.observer = o }
 
 func (t *Txn) observeKey(key []byte, shared bool) {
 	if t.observer != nil {

@@ -52,9 +52,7 @@ var ErrCommitLost = errors.New("a commit that the transaction has read was lost 
 // AcceptEarlyLocks enables early lock release: LockRead may acquire a lock, and read the value, from a transaction whose commit is
 // not yet durable. If that commit is lost, Commit fails, even if this transaction has no writes. A caller that has exposed what it
 // read and ends the transaction without Commit must call Confirm first.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) AcceptEarlyLocks() { t.early = true }
+func (t InternalTxn) AcceptEarlyLocks() { t.early = true }
 
 // LockRead is like Lock, for keys that are about to be read. The stores return the values with the locks, so reads of the newest
 // version need no further request while the transaction holds the locks.
@@ -67,9 +65,7 @@ func (t *Txn) LockRead(ctx context.Context, keys [][]byte, wait time.Duration) e
 
 // ReadKnown makes reads use the timestamp of the last ReadNewest, or the transaction's snapshot if there was none. It needs no new
 // timestamp, and the caller relies on locks or on validation to detect newer versions.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ReadKnown() {
+func (t InternalTxn) ReadKnown() {
 	t.lazy = false
 	if p := t.pess; p != nil && t.snap.ts != p.forUpdateTS {
 		t.snap = t.snapshotAt(p.forUpdateTS)
@@ -79,9 +75,7 @@ func (t *Txn) ReadKnown() {
 // ReadNewestLazily is like ReadNewest, but defers the new timestamp until Get or BatchGet finds a key that is not locked, or
 // until a Scan. Because all earlier reads were of locked keys, they still hold at the new timestamp. Meanwhile the caller must
 // not read through Snapshot or at ReadTS, and must lock each key whose absence it relies on, as it does when it writes that key.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ReadNewestLazily() {
+func (t InternalTxn) ReadNewestLazily() {
 	t.ReadKnown()
 	t.lazy = t.pess != nil
 }
@@ -117,7 +111,7 @@ func (t *Txn) lockReadAs(ctx context.Context, mode lockMode, keys [][]byte, wait
 		return nil
 	}
 	if t.holdsAll(keys, mode) {
-		return t.Err()
+		return t.Internal().Err()
 	}
 	p, l := t.pess, &t.pess.reading
 	*l = lockCall{t: t, p: p, mode: mode, wait: wait, reads: true}
@@ -180,9 +174,7 @@ func (t *Txn) cachedValue(key []byte) (val []byte, ok bool) {
 
 // Confirm waits until all values that the transaction has read with its locks are durable. It returns ErrCommitLost if any of them
 // was lost. It also validates a speculative read. It does nothing without AcceptEarlyLocks or ReadSpeculatively.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Confirm(ctx context.Context) error {
+func (t InternalTxn) Confirm(ctx context.Context) error {
 	if t.speculation != nil {
 		return t.EnsureSnapshot(ctx)
 	}

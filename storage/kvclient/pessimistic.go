@@ -31,7 +31,7 @@ type pessimism struct {
 	stop        func()      // ends the heartbeat; nil while there is no lock
 	conflictTS  uint64      // the greatest of the grants; above forUpdateTS if ReadNewest has failed since
 	hasShared   bool        // some lock may need an upgrade
-	unconfirmed []earlyRead // see Txn.Confirm
+	unconfirmed []earlyRead // see InternalTxn.Confirm
 	spareGrants []lockGrant
 	reading     lockCall // the running or last LockRead
 }
@@ -61,7 +61,7 @@ func (t *Txn) LockShared(ctx context.Context, keys [][]byte, wait time.Duration)
 
 func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait time.Duration) error {
 	if t.pess != nil && t.holdsAll(keys, mode) {
-		return t.Err()
+		return t.Internal().Err()
 	}
 	keys = sortedSet(keys)
 	if t.pess == nil { // Commit takes the locks: for a moment, in which there is no use in sharing them
@@ -78,9 +78,7 @@ func (t *Txn) lockAs(ctx context.Context, mode lockMode, keys [][]byte, wait tim
 }
 
 // Holds reports whether Lock would have nothing to do for keys in a pessimistic transaction.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Holds(keys [][]byte) bool { return t.holdsAll(keys, lockedAlone) }
+func (t InternalTxn) Holds(keys [][]byte) bool { return t.holdsAll(keys, lockedAlone) }
 
 // holdsAll reports whether takeLocks has nothing to do: all keys are locked, and none is an insert that has yet to be checked.
 func (t *Txn) holdsAll(keys [][]byte, mode lockMode) bool {
@@ -96,7 +94,7 @@ func (t *Txn) takeLocks(ctx context.Context, keys [][]byte, l *lockCall) error {
 	if err := t.checkInserts(ctx, keys, len(fresh)); err != nil {
 		return err
 	}
-	if err := t.Err(); err != nil || len(fresh) == 0 {
+	if err := t.Internal().Err(); err != nil || len(fresh) == 0 {
 		return err
 	}
 	l.until = t.c.opts.Now().Add(l.wait)
@@ -137,7 +135,7 @@ func (t *Txn) takeFresh(ctx context.Context, keys [][]byte, l *lockCall) error {
 		l.markLocked(k, g)
 		_ = t.spillIfFull() // the other locks have to be recorded, so that Rollback releases them
 	}
-	return t.Err()
+	return t.Internal().Err()
 }
 
 // markLocked records a lock that a store has granted. g is nil if the request did not read.
@@ -204,7 +202,7 @@ func (t *Txn) checkInserts(ctx context.Context, keys [][]byte, fresh int) error 
 	if len(held) == 0 {
 		return nil
 	}
-	if err := t.EnsureSnapshot(ctx); err != nil {
+	if err := t.Internal().EnsureSnapshot(ctx); err != nil {
 		return err
 	}
 	found, err := t.snap.BatchGet(ctx, held)
@@ -540,9 +538,7 @@ func pessimisticRollback(startTS, forUpdateTS uint64) sendKeys {
 }
 
 // HoldsLocks reports whether the transaction has taken a pessimistic lock and not released it.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) HoldsLocks() bool { return t.pess.locks() }
+func (t InternalTxn) HoldsLocks() bool { return t.pess.locks() }
 
 // locks reports whether there are locks.
 func (p *pessimism) locks() bool { return p != nil && p.stop != nil }

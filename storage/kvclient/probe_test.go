@@ -53,7 +53,7 @@ func commitBesideLock(t *testing.T, locked int, writing bool) (*heldStore, error
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	txn, err := c.Begin(t.Context())
 	require.NoError(t, err)
-	txn.Impatient()
+	txn.Internal().Impatient()
 	for i := range hugeTxn {
 		require.NoError(t, txn.Set(stubKey(2*i), []byte("v")))
 	}

@@ -58,7 +58,7 @@ func (l *rangeLease) hasLapsed(now time.Time) bool {
 	return l.lapsed
 }
 
-// markReliance sets the flags of Txn.RelyOnLocks in an attempt of a prewrite.
+// markReliance sets the flags of InternalTxn.RelyOnLocks in an attempt of a prewrite.
 func (s *rangeLocks) markReliance(req *kvrpcpb.PrewriteRequest) {
 	if !s.uninterrupted.Load() {
 		return

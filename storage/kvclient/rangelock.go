@@ -132,9 +132,7 @@ func (s *rangeLocks) protects(key []byte) bool {
 }
 
 // HoldsSince reports whether the transaction has held the lock of a key since it has read that at ts. It then needs no range lock.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) HoldsSince(key []byte, ts uint64) bool {
+func (t InternalTxn) HoldsSince(key []byte, ts uint64) bool {
 	return t.buf.protects(&read{KeyRange: KeyRange{Start: key}, point: true, ts: ts})
 }
 
@@ -186,18 +184,14 @@ func (s *rangeLocks) protect(ranges []storage.ReadRange) {
 
 // ProtectRanges has Commit make sure that ranges could be locked, and have not changed since ts. It makes no request. This is
 // for an optimistic transaction that can be run again: Commit fails with *SerializationError instead of waiting long.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ProtectRanges(locks []RangeLock, ts uint64) {
+func (t InternalTxn) ProtectRanges(locks []RangeLock, ts uint64) {
 	t.ranges.protect(t.ranges.unprotected(locks, ts))
 }
 
 // RelyOnLocks records that the transaction does something that may be right only while it holds its locks, such as a read without
 // one. Commit then fails with *SerializationError if a store has lost a lock, and another transaction may have had a conflicting
 // one since. It has no effect before Weigh has been called and the transaction has locks. It is safe for concurrent use.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) RelyOnLocks() {
+func (t InternalTxn) RelyOnLocks() {
 	if n := t.ranges.weighed.Load(); t.pess != nil && (n > 1 || n == 1 && t.ranges.requested.Load()) {
 		t.ranges.uninterrupted.Store(true)
 	}
@@ -205,9 +199,7 @@ func (t *Txn) RelyOnLocks() {
 
 // Weigh counts the keys that the transaction has written or locked. Of the transactions in a deadlock that have been weighed, a
 // much lighter one fails in place of the one that closes the cycle.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Weigh() { t.ranges.weighed.Store(max(t.ranges.weighed.Load(), int64(1+t.Len()))) }
+func (t InternalTxn) Weigh() { t.ranges.weighed.Store(max(t.ranges.weighed.Load(), int64(1+t.Len()))) }
 
 // weight returns the weight of a request for so many keys or ranges.
 func (s *rangeLocks) weight(requested int) storage.Weight {
@@ -218,18 +210,14 @@ func (s *rangeLocks) weight(requested int) storage.Weight {
 }
 
 // HasRanges reports whether Commit has ranges to check.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) HasRanges() bool {
+func (t InternalTxn) HasRanges() bool {
 	t.ranges.mu.Lock()
 	defer t.ranges.mu.Unlock()
 	return t.ranges.protected != nil
 }
 
 // CheckRanges makes the check of Commit now.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) CheckRanges(ctx context.Context) error {
+func (t InternalTxn) CheckRanges(ctx context.Context) error {
 	return t.ranges.check(ctx, t.ranges.toCheck(), t.ReadTS())
 }
 
@@ -289,9 +277,7 @@ const (
 )
 
 // RangeLocker returns the locker for a statement. It is not safe for concurrent use, and must be closed.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) RangeLocker() RangeLocker { return RangeLocker{t: t} }
+func (t InternalTxn) RangeLocker() RangeLocker { return RangeLocker{t: t.Txn} }
 
 // Lock locks ranges until the transaction ends. It waits for all transactions that have locked or written keys in them. It returns
 // *WriteConflictError if one has changed since its read at ts, and otherwise fails like Txn.Lock.

@@ -30,9 +30,7 @@ type Reference struct {
 // KeepReference makes Commit fail with *WriteConflictError if the commit would break r. A child that has no parent without this
 // transaction's writes does not count, so r need not be withdrawn if the write that needed it is rolled back. KeepReference cannot
 // be used in a bulk transaction (see Client.BeginBulk).
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) KeepReference(r Reference) {
+func (t InternalTxn) KeepReference(r Reference) {
 	if t.references == nil {
 		t.references = make(map[string]Reference)
 	}
@@ -51,17 +49,13 @@ func (t *Txn) KeepReference(r Reference) {
 }
 
 // HasReferences reports whether Commit may have references to check.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) HasReferences() bool {
+func (t InternalTxn) HasReferences() bool {
 	return len(t.references) > 0 || t.buf.spill != nil && len(t.buf.spill.references) > 0
 }
 
 // WaiveReferences exempts from all checks the references whose Parent or Child is prefix, including those that are kept later. It
 // is for a transaction that breaks them on purpose.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) WaiveReferences(prefix []byte) {
+func (t InternalTxn) WaiveReferences(prefix []byte) {
 	if t.waived == nil {
 		t.waived = t.NewKeySet()
 	}
@@ -82,9 +76,7 @@ func (r Reference) isWaived(waived *KeySet) (bool, error) {
 // ConfirmRemovals checks for children that other transactions added while this one waited for the locks on the parents that it
 // removes. It returns *WriteConflictError if there are any, and the caller should then retry the statement. Commit makes the same
 // check, but by then it is too late to retry one statement.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ConfirmRemovals(ctx context.Context) error {
+func (t InternalTxn) ConfirmRemovals(ctx context.Context) error {
 	removals, s := t.removals, t.buf.spill
 	var spilled sortedRuns
 	if s != nil {

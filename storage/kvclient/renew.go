@@ -4,15 +4,11 @@ import "context"
 
 // SnapshotTS returns the timestamp of the transaction's snapshot. It is StartTS unless RenewSnapshot or AdvanceSnapshot has moved
 // it.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) SnapshotTS() uint64 { return max(t.startTS, t.renewedTS) }
+func (t InternalTxn) SnapshotTS() uint64 { return max(t.startTS, t.renewedTS) }
 
 // RenewSnapshot moves the transaction's snapshot to the present. An optimistic transaction that has not written or locked anything
 // starts again with a new StartTS, so it must not rely on earlier reads. Others keep their StartTS, and detect conflicts as before.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) RenewSnapshot(ctx context.Context) error {
+func (t InternalTxn) RenewSnapshot(ctx context.Context) error {
 	if err := t.ReadNewest(ctx); err != nil {
 		return err
 	}
@@ -25,6 +21,4 @@ func (t *Txn) RenewSnapshot(ctx context.Context) error {
 }
 
 // AdvanceSnapshot moves the transaction's snapshot to its read timestamp. Unlike RenewSnapshot, it makes no request.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) AdvanceSnapshot() { t.renewedTS = max(t.renewedTS, t.snap.ts) }
+func (t InternalTxn) AdvanceSnapshot() { t.renewedTS = max(t.renewedTS, t.snap.ts) }

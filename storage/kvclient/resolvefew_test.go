@@ -77,7 +77,7 @@ func TestFewKeysPassLocksOfEndedTransaction(t *testing.T) {
 		"one key, committed": {2, lock(stubKey(0))},
 		"prewrite":           {0, func(ctx context.Context, c *Client, _ *Txn) error { return lockOrCommit(ctx, c, false, 0) }},
 		"range": {0, func(ctx context.Context, _ *Client, txn *Txn) error {
-			locker := txn.RangeLocker()
+			locker := txn.Internal().RangeLocker()
 			defer locker.Close()
 			return locker.Lock(ctx, []RangeLock{{KeyRange: KeyRange{stubKey(0), stubKey(1)}}}, txn.StartTS(), NoWait)
 		}},

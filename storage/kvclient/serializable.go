@@ -52,9 +52,7 @@ func (t *Txn) SetSerializable() {
 func (t *Txn) Serializable() bool { return t.first.reads != nil }
 
 // TrackRead adds ranges that the caller reads at ReadTS to the reads of a serializable transaction. It may be called concurrently.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) TrackRead(ranges ...KeyRange) {
+func (t InternalTxn) TrackRead(ranges ...KeyRange) {
 	if invariants.Enabled && (t.lazy || t.first.deferred) {
 		invariants.Failf("a read at ReadTS before the deferred timestamp is fetched could miss commits")
 	}
@@ -62,14 +60,12 @@ func (t *Txn) TrackRead(ranges ...KeyRange) {
 }
 
 // HasUnlockedReads reports whether ReadNewest would have to validate reads, and so might fail.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) HasUnlockedReads() bool { return t.Serializable() && t.first.reads.hasUnlocked(&t.buf) }
+func (t InternalTxn) HasUnlockedReads() bool {
+	return t.Serializable() && t.first.reads.hasUnlocked(&t.buf)
+}
 
 // ReadSavepoint marks the reads of a serializable transaction for ForgetReads.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ReadSavepoint() int {
+func (t InternalTxn) ReadSavepoint() int {
 	if !t.Serializable() {
 		return 0
 	}
@@ -78,9 +74,7 @@ func (t *Txn) ReadSavepoint() int {
 
 // ForgetReads exempts the reads since a savepoint from validation, for a caller that has discarded all that depends on them. That
 // includes the reads of other goroutines.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ForgetReads(savepoint int) {
+func (t InternalTxn) ForgetReads(savepoint int) {
 	if t.Serializable() {
 		t.first.reads.forget(savepoint)
 	}
@@ -88,9 +82,7 @@ func (t *Txn) ForgetReads(savepoint int) {
 
 // ChangedSince reports whether another transaction has changed a key in ranges between ts and ReadTS. It may also do so if one is
 // slow to commit there. The ranges may overlap, and the transaction need not be serializable.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) ChangedSince(ctx context.Context, ranges []KeyRange, ts uint64) (bool, error) {
+func (t InternalTxn) ChangedSince(ctx context.Context, ranges []KeyRange, ts uint64) (bool, error) {
 	reads := make([]*read, len(ranges))
 	for i, r := range ranges {
 		reads[i] = &read{KeyRange: r, ts: ts}
@@ -123,7 +115,7 @@ func (t *Txn) confirmReads(ctx context.Context) error {
 	if !t.Serializable() {
 		return nil
 	}
-	set, v := t.first.reads, t.c.newValidation(t.startTS, t.SnapshotTS())
+	set, v := t.first.reads, t.c.newValidation(t.startTS, t.Internal().SnapshotTS())
 	if err := v.check(ctx, set.unlocked(&t.buf)); err != nil {
 		return err
 	}

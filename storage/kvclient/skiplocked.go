@@ -13,23 +13,19 @@ import (
 // LockFree locks the first n of keys that are free, in the given order, and reports which keys it has locked. A key is free unless
 // another transaction holds it, or has changed it since ReadNewest. The stores skip such keys, so the number of requests does not
 // grow with the number of consumers of a queue. After an error, the keys that were locked before it stay locked.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) LockFree(ctx context.Context, keys [][]byte, n int) (locked []bool, err error) {
+func (t InternalTxn) LockFree(ctx context.Context, keys [][]byte, n int) (locked []bool, err error) {
 	return t.lockFree(ctx, lockedAlone, keys, n)
 }
 
 // LockFreeShared is like LockFree, but takes shared locks.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) LockFreeShared(ctx context.Context, keys [][]byte, n int) (locked []bool, err error) {
+func (t InternalTxn) LockFreeShared(ctx context.Context, keys [][]byte, n int) (locked []bool, err error) {
 	return t.lockFree(ctx, lockedWith, keys, n)
 }
 
 // freeValuesMax is the number of locks up to which LockFree also fetches the values, since a job that is taken is changed next.
 const freeValuesMax = 16
 
-// lockFreeCall is one call of Txn.LockFree. Keys are named by their positions.
+// lockFreeCall is one call of InternalTxn.LockFree. Keys are named by their positions.
 type lockFreeCall struct {
 	lockCall
 	keys          [][]byte
@@ -40,7 +36,7 @@ type lockFreeCall struct {
 }
 
 func (t *Txn) lockFree(ctx context.Context, mode lockMode, keys [][]byte, n int) ([]bool, error) {
-	if err := t.EnsureSnapshot(ctx); err != nil {
+	if err := t.Internal().EnsureSnapshot(ctx); err != nil {
 		return nil, err
 	}
 	f := &lockFreeCall{

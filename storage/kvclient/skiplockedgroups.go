@@ -9,16 +9,12 @@ import (
 
 // LockFreeGroups is like LockFree for groups of keys, such as those of a joined row. A group is free if all of its keys are. A
 // group that is skipped leaves no locks behind, which would keep other transactions from the rows that this one does not use.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) LockFreeGroups(ctx context.Context, groups [][][]byte, n int) (locked []bool, err error) {
+func (t InternalTxn) LockFreeGroups(ctx context.Context, groups [][][]byte, n int) (locked []bool, err error) {
 	return t.lockFreeGroups(ctx, lockedAlone, groups, n)
 }
 
 // LockFreeGroupsShared is like LockFreeGroups, but takes shared locks.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) LockFreeGroupsShared(ctx context.Context, groups [][][]byte, n int) (locked []bool, err error) {
+func (t InternalTxn) LockFreeGroupsShared(ctx context.Context, groups [][][]byte, n int) (locked []bool, err error) {
 	return t.lockFreeGroups(ctx, lockedWith, groups, n)
 }
 

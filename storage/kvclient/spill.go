@@ -14,7 +14,7 @@ import (
 // a key has its whole state, and writes, locks and undo work as they do in memory. RollbackTo applies the log backward.
 //
 // References and guards move into tables of their own. What remains in memory is 2 bytes for each key, an index entry for each
-// block, and the values that Txn.Confirm has to check.
+// block, and the values that InternalTxn.Confirm has to check.
 //
 // Any failure is final, so no operation has to be atomic. But tables are only replaced by complete ones, so the locks can still be
 // found and released after a failed write.
@@ -45,15 +45,11 @@ const (
 )
 
 // Spilled reports whether the transaction has moved anything to temporary files; see Options.Spill.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Spilled() bool { return t.buf.spill != nil }
+func (t InternalTxn) Spilled() bool { return t.buf.spill != nil }
 
 // Err returns the *SpillError of a transaction whose temporary files have failed, and otherwise nil. A caller has to check it
 // before it relies on Written, Writes, WritesBackward or WrittenSince, which have no error of their own.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Err() error { return t.buf.err() }
+func (t InternalTxn) Err() error { return t.buf.err() }
 
 func (b *buffer) err() error {
 	if b.spill == nil {
@@ -64,9 +60,7 @@ func (b *buffer) err() error {
 
 // Pin records that the transaction's keys and values are parts of n further bytes, which they keep from being collected. That
 // counts towards Options.SpillBytes.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Pin(n int) { t.buf.pinned += n }
+func (t InternalTxn) Pin(n int) { t.buf.pinned += n }
 
 // memory estimates what spilling would free.
 func (b *buffer) memory() int { return max(b.held, b.pinned+entryBytes*len(b.entries)) }
@@ -94,7 +88,7 @@ func (s *spill) chunkBytes() int { return min(s.c.opts.SpillBytes/4+1, chunkByte
 
 // spillIfFull empties a full buffer, which invalidates pointers to its entries. It returns Err.
 func (t *Txn) spillIfFull() error {
-	if err := t.Err(); err != nil || t.buf.memory() < t.counted+t.c.opts.SpillBytes/spillSteps || !t.canSpill() {
+	if err := t.Internal().Err(); err != nil || t.buf.memory() < t.counted+t.c.opts.SpillBytes/spillSteps || !t.canSpill() {
 		return err
 	}
 	own, limit := t.buf.memory(), t.c.opts.SpillBytes

@@ -109,7 +109,7 @@ func (s *spill) rollback() {
 // commit is Txn.Commit.
 func (s *spill) commit(ctx context.Context) error {
 	t := s.t
-	writes, deferredErr := t.HasWrites(KeyRange{}), t.EnsureSnapshot(ctx)
+	writes, deferredErr := t.Internal().HasWrites(KeyRange{}), t.Internal().EnsureSnapshot(ctx)
 	e := s.end()
 	defer e.finish()
 	err := cmp.Or(s.err(), deferredErr)

@@ -82,9 +82,7 @@ func (s *spill) rollbackTo(savepoint int) {
 
 // EachWrittenSince calls f with the keys of WrittenSince, in batches that fit in memory. f may keep and change a batch. It may lock
 // keys, but must not write or roll back.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) EachWrittenSince(savepoint int, f func(keys [][]byte) error) error {
+func (t InternalTxn) EachWrittenSince(savepoint int, f func(keys [][]byte) error) error {
 	s := t.buf.spill
 	if s == nil {
 		return f(t.buf.writtenSince(savepoint))

@@ -91,7 +91,7 @@ func (t *Txn) ReadSnapshot() {
 	if t.pess != nil {
 		t.pess.forUpdateTS = max(t.pess.forUpdateTS, t.pess.newestTS)
 	}
-	if ts := t.SnapshotTS(); t.snap.ts != ts {
+	if ts := t.Internal().SnapshotTS(); t.snap.ts != ts {
 		t.snap = t.snapshotAt(ts)
 	}
 }
@@ -102,9 +102,7 @@ func (t *Txn) snapshotAt(ts uint64) *Snapshot {
 
 // Single says that the transaction began with the one statement that it runs. Its start ts then exceeds the commit ts of
 // whatever was finished before the statement came, and Commit needs no other.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Single() {
+func (t InternalTxn) Single() {
 	if t.single = true; t.first.from == fromLocal {
 		t.first.from = fromLocalIfCovered
 	}
@@ -112,22 +110,16 @@ func (t *Txn) Single() {
 
 // CommitAfterNow makes the commit timestamp exceed every timestamp issued so far. It cancels Single, for a transaction that depends
 // on an event after its start.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) CommitAfterNow() { t.single = false }
+func (t InternalTxn) CommitAfterNow() { t.single = false }
 
 // Impatient makes Commit wait for other transactions' locks but for a moment, and then fail with *LockTimeoutError: for
 // transactions that can be run again, with Lock. Two that commit may wait for each other, and would not find out.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Impatient() { t.impatient = true }
+func (t InternalTxn) Impatient() { t.impatient = true }
 
 // Yield makes the Commit of an optimistic transaction fail with *WriteConflictError instead of waiting longer than holdingWaitMax
 // for a lock while it may hold others. That ends any deadlock that it is part of. It would conflict anyway if the lock's holder
 // commits.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Yield() { t.yields = true }
+func (t InternalTxn) Yield() { t.yields = true }
 
 // SetCommitWait bounds how long the Commit of a transaction that is not impatient waits for the locks of other transactions.
 func (t *Txn) SetCommitWait(d time.Duration) { t.commitWait = d }
@@ -140,9 +132,7 @@ const holdingWaitMax = time.Second
 type Fence func(ctx context.Context) (max uint64, err error)
 
 // SetFence has Commit ask f before each request that may commit the transaction.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) SetFence(f Fence) { t.fence = f }
+func (t InternalTxn) SetFence(f Fence) { t.fence = f }
 
 // SetDiskFullOpt says how full the disks of stores may be for the transaction to write new data. Deletions are accepted while
 // they are almost full in any case.
@@ -153,9 +143,7 @@ func (t *Txn) SetDiskFullOpt(opt kvrpcpb.DiskFullOpt) { t.diskFull = opt }
 func (t *Txn) SetPriority(p kvrpcpb.CommandPri) { t.priority = p }
 
 // SetResourceControl has the transaction's requests belong to a resource group. It is called before the first.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) SetResourceControl(c ResourceControl) { t.first.control = c }
+func (t InternalTxn) SetResourceControl(c ResourceControl) { t.first.control = c }
 
 // ImpatientWait is how long an impatient transaction waits for a lock.
 const ImpatientWait = 50 * time.Millisecond
@@ -166,7 +154,7 @@ func (t *Txn) Snapshot() *Snapshot { return t.snap }
 // Get returns nil if the key does not exist.
 func (t *Txn) Get(ctx context.Context, key []byte) ([]byte, error) {
 	e := t.buf.get(key)
-	if err := t.Err(); err != nil {
+	if err := t.Internal().Err(); err != nil {
 		return nil, err
 	}
 	if e != nil {
@@ -201,7 +189,7 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 			own[string(k)] = e.val
 		}
 	}
-	if err := t.Err(); err != nil {
+	if err := t.Internal().Err(); err != nil {
 		return nil, err
 	}
 	if t.bulk != nil {
@@ -213,7 +201,7 @@ func (t *Txn) BatchGet(ctx context.Context, keys [][]byte) (map[string][]byte, e
 	if len(under) == 0 {
 		return own, nil
 	}
-	if err := t.EnsureSnapshot(ctx); err != nil {
+	if err := t.Internal().EnsureSnapshot(ctx); err != nil {
 		return nil, err
 	}
 	get := t.snap.BatchGet
@@ -294,7 +282,7 @@ func (t *Txn) write(key, val []byte, op kvrpcpb.Op) error {
 	if size := t.buf.bytes + len(key) + len(val); size > t.c.opts.TxnBytesMax && !t.canSpill() {
 		return &TxnTooLargeError{Bytes: size, Max: t.c.opts.TxnBytesMax}
 	}
-	if err := t.Err(); err != nil {
+	if err := t.Internal().Err(); err != nil {
 		return err
 	}
 	t.buf.set(key, val, op)
@@ -303,9 +291,7 @@ func (t *Txn) write(key, val []byte, op kvrpcpb.Op) error {
 
 // Written returns what the buffer has for key: nil if it is to be deleted. ok is false for a key that the transaction has not written, or that a
 // bulk write has flushed.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Written(key []byte) (val []byte, ok bool) {
+func (t InternalTxn) Written(key []byte) (val []byte, ok bool) {
 	e := t.buf.get(key)
 	if e == nil || !e.exists() {
 		return nil, e != nil
@@ -315,9 +301,7 @@ func (t *Txn) Written(key []byte) (val []byte, ok bool) {
 
 // HasWrites reports whether the buffer has a write in r: then a scan has to go through Scan, not through a pushed DAG. Never
 // in a bulk write, whose scans show the snapshot, and always if Err is not nil.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) HasWrites(r KeyRange) bool {
+func (t InternalTxn) HasWrites(r KeyRange) bool {
 	for range t.Writes(r) {
 		return true
 	}
@@ -326,23 +310,17 @@ func (t *Txn) HasWrites(r KeyRange) bool {
 
 // Writes iterates over the buffered writes in r in key order. A nil value is a deletion. The caller may retain keys and values
 // but must not modify them, and the transaction must not write during the iteration. Like HasWrites, it finds none in a bulk write.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) Writes(r KeyRange) iter.Seq2[[]byte, []byte] {
+func (t InternalTxn) Writes(r KeyRange) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, val []byte) bool) { t.eachWrite(r, false, yield) }
 }
 
 // WritesBackward is Writes in descending key order.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) WritesBackward(r KeyRange) iter.Seq2[[]byte, []byte] {
+func (t InternalTxn) WritesBackward(r KeyRange) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, val []byte) bool) { t.eachWrite(r, true, yield) }
 }
 
 // CountWrites estimates the number of buffered writes in r without visiting them. It may include writes that were rolled back.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) CountWrites(r KeyRange) (n int) {
+func (t InternalTxn) CountWrites(r KeyRange) (n int) {
 	if t.bulk != nil {
 		return 0
 	}
@@ -391,9 +369,7 @@ func (t *Txn) RollbackTo(savepoint int) {
 
 // IntactWrites returns the savepoint of its previous call, or a lower one to which the transaction has rolled back since. What the
 // caller has derived from the writes before the result is still valid.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) IntactWrites() (savepoint int) {
+func (t InternalTxn) IntactWrites() (savepoint int) {
 	savepoint, t.intactTo = t.intactTo, t.Savepoint()
 	return savepoint
 }
@@ -411,9 +387,7 @@ func (t *Txn) Len() int {
 func (t *Txn) Bytes() int { return t.buf.bytes }
 
 // WrittenSince lists the keys that were written since the savepoint, some perhaps twice. See also EachWrittenSince.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) WrittenSince(savepoint int) (keys [][]byte) {
+func (t InternalTxn) WrittenSince(savepoint int) (keys [][]byte) {
 	if !t.Spilled() {
 		return t.buf.writtenSince(savepoint)
 	}

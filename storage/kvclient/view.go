@@ -8,9 +8,7 @@ type View struct {
 }
 
 // View returns the transaction's current read state, which SetView restores.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) View() View {
+func (t InternalTxn) View() View {
 	v := View{snap: t.snap, lazy: t.lazy}
 	if t.pess != nil {
 		v.forUpdateTS = t.pess.forUpdateTS
@@ -20,9 +18,7 @@ func (t *Txn) View() View {
 
 // SetView restores a read state, so that a statement continues to read the same data after nested statements have run. These may
 // have taken locks with a newer for_update_ts. ReadSnapshot, which ends the statement, passes that timestamp on to Commit.
-//
-// Deprecated: only the SQL gateway needs it.
-func (t *Txn) SetView(v View) {
+func (t InternalTxn) SetView(v View) {
 	t.snap, t.lazy = v.snap, v.lazy
 	if p := t.pess; p != nil {
 		p.newestTS = max(p.newestTS, p.forUpdateTS)

@@ -204,7 +204,7 @@ func (h *history) rewrite(t *testing.T) {
 	txn, err := h.cluster.Client.BeginWith(t.Context(), kvclient.TxnOptions{WritePrepared: prepared, AlwaysLarge: prepared})
 	require.NoError(t, err)
 	defer txn.Rollback()
-	require.True(t, txn.SwitchToBulk())
+	require.True(t, txn.Internal().SwitchToBulk())
 	for _, key := range before.keys() {
 		require.NoError(t, txn.Set([]byte(key), before[key]))
 	}

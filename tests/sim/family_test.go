@@ -43,7 +43,7 @@ func changeFamily(ctx context.Context, txn *kvclient.Txn, i int, rng *rand.Rand)
 	parent, children := fmt.Appendf(nil, "parent%02d", i), fmt.Appendf(nil, "child%02d/", i)
 	there, err := txn.Get(ctx, parent)
 	if err == nil && rng.IntN(2) == 0 {
-		_, err = txn.Guard(ctx, [][]byte{parent}, time.Second)
+		_, err = txn.Internal().Guard(ctx, [][]byte{parent}, time.Second)
 	}
 	if err != nil {
 		return err
@@ -71,6 +71,6 @@ func changeFamily(ctx context.Context, txn *kvclient.Txn, i int, rng *rand.Rand)
 	if err != nil {
 		return err
 	}
-	txn.KeepReference(kvclient.Reference{Child: fmt.Appendf(nil, "child%02d/", i), Parent: parent, Exact: true})
+	txn.Internal().KeepReference(kvclient.Reference{Child: fmt.Appendf(nil, "child%02d/", i), Parent: parent, Exact: true})
 	return txn.Commit(ctx)
 }

@@ -123,7 +123,7 @@ func (wl *workload) onNode(cl *client, rng *rand.Rand, n int, appends bool) {
 		return
 	}
 	defer txn.Rollback()
-	txn.AcceptEarlyLocks()
+	txn.Internal().AcceptEarlyLocks()
 	if n == lists { // the snapshot is fixed, so the transaction precedes all that begin from now on
 		out.End = wl.now()
 		wl.onNode(cl, rng, 1, true)

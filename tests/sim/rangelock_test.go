@@ -85,10 +85,10 @@ func (wl *setWorkload) holdingRanges(ctx context.Context, cl *client, rng *rand.
 	if err != nil {
 		return
 	}
-	txn.Weigh()
+	txn.Internal().Weigh()
 	read, insert := listappend.Op{Key: list(rng.IntN(lists)) + "/"}, listappend.Op{Key: list(rng.IntN(lists)) + "/"}
 	if read.Read, err = lockSet(ctx, txn, read, true, rng); err == nil {
-		txn.RelyOnLocks()
+		txn.Internal().RelyOnLocks()
 		wl.tasks.Sleep(ctx, upTo(rng, 2*time.Second))
 		wl.values++
 		insert.Append = wl.values
@@ -96,7 +96,7 @@ func (wl *setWorkload) holdingRanges(ctx context.Context, cl *client, rng *rand.
 	}
 	if err == nil {
 		wl.tasks.Sleep(ctx, upTo(rng, time.Second))
-		if txn.RelyOnLocks(); !wl.holdsRange(ctx, cl, txn, setRange(read)) {
+		if txn.Internal().RelyOnLocks(); !wl.holdsRange(ctx, cl, txn, setRange(read)) {
 			wl.c.w.Fail(fmt.Errorf("transaction %d has lost the range of %s", txn.StartTS(), read.Key))
 		}
 		err = txn.Commit(ctx)
@@ -127,11 +127,11 @@ func (wl *setWorkload) holdsRange(ctx context.Context, cl *client, txn *kvclient
 
 // lockSet scans a set and protects its range.
 func lockSet(ctx context.Context, txn *kvclient.Txn, op listappend.Op, pessimistic bool, rng *rand.Rand) ([]int, error) {
-	if err := txn.EnsureSnapshot(ctx); err != nil {
+	if err := txn.Internal().EnsureSnapshot(ctx); err != nil {
 		return nil, err
 	}
 	locks := []kvclient.RangeLock{{KeyRange: setRange(op), Exclusive: rng.IntN(2) == 0}}
-	locker := txn.RangeLocker()
+	locker := txn.Internal().RangeLocker()
 	defer locker.Close()
 	for {
 		values, err := stepOnSet(ctx, txn, op, pessimistic, false)
@@ -139,7 +139,7 @@ func lockSet(ctx context.Context, txn *kvclient.Txn, op listappend.Op, pessimist
 			return nil, err
 		}
 		if !pessimistic {
-			txn.ProtectRanges(locks, txn.ReadTS())
+			txn.Internal().ProtectRanges(locks, txn.ReadTS())
 			return values, nil
 		}
 		if err = locker.Lock(ctx, locks, txn.ReadTS(), time.Second); !errors.As(err, new(*kvclient.WriteConflictError)) {
@@ -162,9 +162,9 @@ func insertIntoSet(ctx context.Context, txn *kvclient.Txn, op listappend.Op, pes
 	if err := errors.Join(txn.Lock(ctx, [][]byte{row}, time.Second), txn.Set(key, []byte(strconv.Itoa(op.Append)))); err != nil {
 		return err
 	}
-	if txn.DeclareWrite(key); rng.IntN(2) == 0 {
-		return txn.LockIntents(ctx, time.Second, nil)
+	if txn.Internal().DeclareWrite(key); rng.IntN(2) == 0 {
+		return txn.Internal().LockIntents(ctx, time.Second, nil)
 	}
-	txn.LockIntentsLater()
+	txn.Internal().LockIntentsLater()
 	return nil
 }

@@ -112,7 +112,7 @@ func (wl *setWorkload) validating(ctx context.Context, cl *client, rng *rand.Ran
 	defer txn.Rollback()
 	reads, inserts := rng.IntN(3), rng.IntN(3)
 	if wl.serializable && reads > 0 { // blind writers may have any isolation level
-		if txn.EnsureSnapshot(ctx) != nil {
+		if txn.Internal().EnsureSnapshot(ctx) != nil {
 			return
 		}
 		txn.SetSerializable()

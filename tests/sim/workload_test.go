@@ -135,12 +135,12 @@ func begin(ctx context.Context, cl *client, rng *rand.Rand) (txn *kvclient.Txn, 
 	switch rng.IntN(4) {
 	case 0:
 		if txn, err = cl.BeginWith(ctx, anyOptions(rng, true)); err == nil {
-			txn.AcceptEarlyLocks()
+			txn.Internal().AcceptEarlyLocks()
 		}
 		return txn, true, err
 	case 1:
 		if txn, err = cl.BeginWith(ctx, kvclient.TxnOptions{WritePrepared: rng.IntN(2) == 0, AlwaysLarge: true}); err == nil {
-			txn.SwitchToBulk()
+			txn.Internal().SwitchToBulk()
 		}
 		return txn, false, err
 	}
@@ -181,7 +181,7 @@ func (wl *workload) append(cl *client, rng *rand.Rand) {
 		}
 	}
 	if rng.IntN(4) == 0 && !slices.ContainsFunc(out.Ops, func(op listappend.Op) bool { return op.Append != 0 }) {
-		if txn.Confirm(ctx) == nil { // what was read holds, whatever becomes of the transaction
+		if txn.Internal().Confirm(ctx) == nil { // what was read holds, whatever becomes of the transaction
 			out.Status = listappend.Committed
 		}
 		txn.Rollback()
@@ -205,7 +205,7 @@ func step(ctx context.Context, txn *kvclient.Txn, op listappend.Op, pessimistic 
 // get reads a key. A pessimistic transaction locks it first, and reads what is newest then. It shares the lock if it only reads.
 func get(ctx context.Context, txn *kvclient.Txn, key string, pessimistic, shares bool) ([]byte, error) {
 	for pessimistic {
-		txn.ReadNewestLazily()
+		txn.Internal().ReadNewestLazily()
 		lock := txn.LockRead
 		if shares {
 			lock = txn.LockReadShared
@@ -221,7 +221,7 @@ func get(ctx context.Context, txn *kvclient.Txn, key string, pessimistic, shares
 			return nil, err
 		}
 	}
-	if err := txn.ReadSpeculatively(ctx, []byte(key)); err != nil {
+	if err := txn.Internal().ReadSpeculatively(ctx, []byte(key)); err != nil {
 		return nil, err
 	}
 	return txn.Get(ctx, []byte(key))

@@ -21,14 +21,14 @@ func TestEarlyLocks(t *testing.T) {
 	const workers, rounds = 8, 40
 	increment := func(commit bool) {
 		txn := beginPessimistic(t, c)
-		txn.AcceptEarlyLocks()
+		txn.Internal().AcceptEarlyLocks()
 		require.NoError(t, txn.LockRead(ctx, keys("n"), time.Minute))
 		val, err := txn.Get(ctx, []byte("n"))
 		require.NoError(t, err)
 		n, err := strconv.Atoi(string(val))
 		require.NoError(t, err)
 		if !commit {
-			require.NoError(t, txn.Confirm(ctx))
+			require.NoError(t, txn.Internal().Confirm(ctx))
 			require.Equal(t, string(val), get(t, c, "n"), "the confirmed value must be durable and still locked")
 			txn.Rollback()
 			return

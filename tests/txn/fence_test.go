@@ -35,7 +35,7 @@ func TestFenced(t *testing.T) {
 		} {
 			txn, err := way.begin(ctx)
 			require.NoError(t, err)
-			txn.SetFence(func(context.Context) (uint64, error) {
+			txn.Internal().SetFence(func(context.Context) (uint64, error) {
 				if fence.err == refused {
 					return 0, refused
 				}

@@ -172,7 +172,7 @@ func (w *writer) transaction() (out listappend.Txn) {
 		return out
 	}
 	if w.rng.IntN(2) == 0 {
-		txn.Single() // it is: nobody waits for anything between its begin and its commit
+		txn.Internal().Single() // it is: nobody waits for anything between its begin and its commit
 	}
 	for range 1 + w.rng.IntN(4) {
 		op := listappend.Op{Key: list(w.rng.IntN(lists))}

@@ -52,7 +52,7 @@ func TestLocksEndWithTheirLease(t *testing.T) {
 			txn, err := begin(ctx)
 			require.NoError(t, err)
 			if leased {
-				txn.SetLease(testLease{txn.StartTS()})
+				txn.Internal().SetLease(testLease{txn.StartTS()})
 			}
 			require.NoError(t, lock(txn, key))
 			ended.Store(false)
@@ -75,7 +75,7 @@ func TestCommitNeedsLease(t *testing.T) {
 			if want != nil {
 				lease.expiry = txn.StartTS()
 			}
-			txn.SetLease(lease)
+			txn.Internal().SetLease(lease)
 			for i := range size {
 				require.NoError(t, txn.Set([]byte(bulkKey(i)), []byte("v")))
 			}
@@ -102,7 +102,7 @@ func TestManyOrphans(t *testing.T) {
 		func(txn *kvclient.Txn) error { return lockRanges(txn, time.Minute, exclusive("k17000", "k20000")) },
 	} {
 		dead, next := beginPessimistic(t, c), beginPessimistic(t, c)
-		dead.SetLease(testLease{})
+		dead.Internal().SetLease(testLease{})
 		require.NoError(t, dead.Lock(ctx, all, kvclient.NoWait))
 		require.NoError(t, request(next))
 		next.Rollback()
@@ -116,12 +116,12 @@ func TestLockFreeTakesOrphans(t *testing.T) {
 	var ended atomic.Bool
 	c.WatchLeases(func(kvclient.LeaseID) bool { return ended.Load() })
 	dead, alive := beginPessimistic(t, c), beginPessimistic(t, c)
-	dead.SetLease(testLease{})
+	dead.Internal().SetLease(testLease{})
 	require.NoError(t, errors.Join(dead.Lock(ctx, keys("a"), kvclient.NoWait), alive.Lock(ctx, keys("b"), kvclient.NoWait)))
 	for _, hasEnded := range []bool{false, true} {
 		ended.Store(hasEnded)
 		consumer := beginPessimistic(t, c)
-		locked, err := consumer.LockFree(ctx, keys("a", "b", "c"), 3)
+		locked, err := consumer.Internal().LockFree(ctx, keys("a", "b", "c"), 3)
 		require.NoError(t, err)
 		require.Equal(t, []bool{hasEnded, false, true}, locked)
 		consumer.Rollback()

@@ -51,7 +51,7 @@ func TestOnePhaseOverRegions(t *testing.T) {
 
 	increment := func() {
 		txn := beginPessimistic(t, c)
-		txn.AcceptEarlyLocks()
+		txn.Internal().AcceptEarlyLocks()
 		for _, key := range counters {
 			require.NoError(t, txn.LockRead(ctx, keys(key), time.Minute))
 			val, err := txn.Get(ctx, []byte(key))

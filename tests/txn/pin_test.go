@@ -74,7 +74,7 @@ func TestCommitBesideReaders(t *testing.T) {
 		}
 		txn := begin(t, newClient(store, o))
 		require.NoError(t, errors.Join(txn.Delete([]byte(parent)), txn.Delete([]byte(child))))
-		txn.KeepReference(reference(name))
+		txn.Internal().KeepReference(reference(name))
 		return txn, reads
 	}
 
@@ -100,7 +100,7 @@ func TestCommitBesideReaders(t *testing.T) {
 		var txns []*kvclient.Txn
 		for _, names := range [][2]string{{"c", "d"}, {"d", "c"}} {
 			txn, _ := remove(t, names[0], pushingStore{beforePin: barrier(&pushed), afterPin: barrier(&pinned)}, kvclient.Options{})
-			txn.KeepReference(reference(names[1]))
+			txn.Internal().KeepReference(reference(names[1]))
 			txns = append(txns, txn)
 		}
 		for _, txn := range txns {

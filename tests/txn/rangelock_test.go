@@ -27,7 +27,7 @@ func exclusive(start, end string) kvclient.RangeLock {
 
 // lockRanges locks ranges as a statement does that has read them at the transaction's read timestamp.
 func lockRanges(txn *kvclient.Txn, wait time.Duration, locks ...kvclient.RangeLock) error {
-	locker := txn.RangeLocker()
+	locker := txn.Internal().RangeLocker()
 	defer locker.Close()
 	return locker.Lock(context.Background(), locks, txn.ReadTS(), wait)
 }
@@ -79,8 +79,8 @@ func TestRangeLockModes(t *testing.T) {
 		},
 		"intent": func(txn *kvclient.Txn) error {
 			require.NoError(t, txn.Set([]byte("d"), []byte("1")))
-			txn.DeclareWrite([]byte("d"))
-			return txn.LockIntents(ctx, kvclient.NoWait, nil)
+			txn.Internal().DeclareWrite([]byte("d"))
+			return txn.Internal().LockIntents(ctx, kvclient.NoWait, nil)
 		},
 	}
 	compatible := map[[2]string]bool{
@@ -114,7 +114,7 @@ func TestRangeLockFindsChanges(t *testing.T) {
 	writer, reader := beginPessimistic(t, c), beginPessimistic(t, c)
 	require.NoError(t, writer.Lock(ctx, keys("b"), kvclient.NoWait))
 	require.NoError(t, writer.Set([]byte("b"), []byte("1")))
-	locker, locks, locked := reader.RangeLocker(), []kvclient.RangeLock{shared("a", "d")}, make(chan error)
+	locker, locks, locked := reader.Internal().RangeLocker(), []kvclient.RangeLock{shared("a", "d")}, make(chan error)
 	require.ErrorAs(t, locker.Lock(ctx, locks, reader.ReadTS(), time.Millisecond), new(*kvclient.LockTimeoutError))
 	locker.Close()
 	go func() { locked <- locker.Lock(ctx, locks, reader.ReadTS(), time.Minute) }()
@@ -208,7 +208,7 @@ func TestLostRangeLock(t *testing.T) {
 			for _, writes := range []bool{false, true} {
 				txn, err := c.BeginWith(ctx, o)
 				require.NoError(t, err)
-				require.NoError(t, txn.EnsureSnapshot(ctx))
+				require.NoError(t, txn.Internal().EnsureSnapshot(ctx))
 				require.NoError(t, lockRanges(txn, kvclient.NoWait, shared("a", "c")))
 				if writes {
 					require.NoError(t, txn.Set([]byte("x"), []byte(name)))
@@ -289,8 +289,8 @@ func TestCommitWithoutWritesConfirmsEveryLock(t *testing.T) {
 			}
 			require.NoError(t, lock(ctx, key(i), time.Minute))
 		}
-		txn.Weigh()
-		txn.RelyOnLocks()
+		txn.Internal().Weigh()
+		txn.Internal().RelyOnLocks()
 		require.NoError(t, c.Do(ctx, key(x.lost)[0], func(st kvclient.Store, at *kvrpcpb.Context) (*errorpb.Error, error) {
 			resp, err := st.KVPessimisticRollback(ctx, &kvrpcpb.PessimisticRollbackRequest{
 				Context: at, StartVersion: txn.StartTS(), ForUpdateTs: math.MaxUint64, Keys: key(x.lost),
@@ -313,8 +313,8 @@ func TestUpgradeReportsLostSharedLock(t *testing.T) {
 	require.NoError(t, err)
 	defer txn.Rollback()
 	require.NoError(t, txn.LockShared(ctx, keys("kept", "lost"), time.Minute))
-	txn.Weigh()
-	txn.RelyOnLocks()
+	txn.Internal().Weigh()
+	txn.Internal().RelyOnLocks()
 	loseLock(t, cluster, txn, "lost")
 	require.NoError(t, txn.Lock(ctx, keys("kept"), time.Minute))
 	require.ErrorAs(t, txn.Lock(ctx, keys("lost"), time.Minute), new(*kvclient.SerializationError))

@@ -34,7 +34,7 @@ func TestReferenceSkew(t *testing.T) {
 		require.NoError(t, alsoAdds.Set([]byte("child/p/2"), []byte("1")))
 		require.NoError(t, removes.Delete([]byte("parent/p")))
 		for _, txn := range []*kvclient.Txn{adds, alsoAdds, removes} {
-			txn.KeepReference(reference("p"))
+			txn.Internal().KeepReference(reference("p"))
 		}
 		order := []*kvclient.Txn{adds, alsoAdds, removes}
 		if !childFirst {
@@ -53,7 +53,7 @@ func TestReferenceSkew(t *testing.T) {
 		for _, key := range []string{"child/p/1", "child/p/2", "parent/p"} {
 			require.NoError(t, both.Delete([]byte(key)))
 		}
-		both.KeepReference(reference("p"))
+		both.Internal().KeepReference(reference("p"))
 		require.NoError(t, both.Commit(ctx))
 		put(t, c, "parent/p", "1")
 	}
@@ -70,7 +70,7 @@ func TestReferenceWithEarlierOrphans(t *testing.T) {
 	for key, allowed := range writes {
 		txn := begin(t, c)
 		require.NoError(t, txn.Set([]byte(key), []byte("2")))
-		txn.KeepReference(reference("p"))
+		txn.Internal().KeepReference(reference("p"))
 		var conflict *kvclient.WriteConflictError
 		if err := txn.Commit(ctx); allowed {
 			require.NoError(t, err, key)
@@ -91,9 +91,10 @@ func TestReferenceCheckAfterPush(t *testing.T) {
 	txn := begin(t, c)
 	require.NoError(t, txn.Delete([]byte("child/p/1")))
 	require.NoError(t, txn.Delete([]byte("parent/p")))
-	txn.KeepReference(reference("p"))
+	txn.Internal().KeepReference(reference("p"))
 	var calls atomic.Int32
-	txn.SetFence(func(context.Context) (uint64, error) { // runs before the prewrite, and whenever the commit has a new timestamp
+	// The fence runs before the prewrite, and whenever the commit has a new timestamp.
+	txn.Internal().SetFence(func(context.Context) (uint64, error) {
 		if calls.Add(1) <= 3 {
 			assert.Len(t, scan(t, begin(t, c), "child/", "child0", false), 1)
 		}
@@ -149,14 +150,14 @@ func changeFamily(t require.TestingT, c *kvclient.Client, r *rand.Rand) {
 		require.NoError(t, txn.Set(key, []byte("1")))
 	case r.IntN(2) == 0:
 		require.NoError(t, txn.Set(fmt.Appendf(nil, "child/%s/%d", parent, r.Uint64()), []byte("1")))
-		txn.KeepReference(reference(parent))
+		txn.Internal().KeepReference(reference(parent))
 	default:
 		require.NoError(t, txn.Delete(key))
 		for _, child := range children {
 			name, _, _ := strings.Cut(child, "=")
 			require.NoError(t, txn.Delete([]byte(name)))
 		}
-		txn.KeepReference(reference(parent))
+		txn.Internal().KeepReference(reference(parent))
 	}
 	err = txn.Commit(ctx)
 	var (

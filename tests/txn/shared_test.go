@@ -90,7 +90,7 @@ func TestGuard(t *testing.T) {
 	put(t, c, "d", "1") // after they began
 	for _, txn := range []*kvclient.Txn{optimistic, pessimistic} {
 		for range 2 {
-			found, err := txn.Guard(ctx, keys("a", "b", "d"), time.Minute)
+			found, err := txn.Internal().Guard(ctx, keys("a", "b", "d"), time.Minute)
 			require.NoError(t, err)
 			require.Equal(t, map[string]bool{"b": true, "d": true}, found)
 		}
@@ -108,11 +108,11 @@ func TestGuard(t *testing.T) {
 	third, err := c.Begin(ctx)
 	require.NoError(t, err)
 	var timeout *kvclient.LockTimeoutError
-	_, err = third.Guard(ctx, keys("b"), 10*time.Millisecond)
+	_, err = third.Internal().Guard(ctx, keys("b"), 10*time.Millisecond)
 	require.ErrorAs(t, err, &timeout)
 	guarded := make(chan error)
 	go func() {
-		found, err := third.Guard(ctx, keys("b", "c"), time.Minute)
+		found, err := third.Internal().Guard(ctx, keys("b", "c"), time.Minute)
 		if len(found) != 1 {
 			err = errors.Join(err, fmt.Errorf("found %v", found))
 		}

@@ -62,7 +62,7 @@ func (s tryLockStore) KvPessimisticLock(
 
 // lockFree returns the keys that LockFree has locked.
 func lockFree(t *testing.T, txn *kvclient.Txn, n int, list ...string) (out []string) {
-	locked, err := txn.LockFree(t.Context(), keys(list...), n)
+	locked, err := txn.Internal().LockFree(t.Context(), keys(list...), n)
 	require.NoError(t, err)
 	for i, key := range list {
 		if locked[i] {
@@ -103,7 +103,7 @@ func TestLockFreeGroups(t *testing.T) {
 	}
 	require.NoError(t, holder.Lock(ctx, keys(held...), kvclient.NoWait))
 	require.NoError(t, holder.LockShared(ctx, keys("owner150"), kvclient.NoWait))
-	locked, err := beginPessimistic(t, client).LockFreeGroupsShared(ctx, groups, 10)
+	locked, err := beginPessimistic(t, client).Internal().LockFreeGroupsShared(ctx, groups, 10)
 	require.NoError(t, err)
 	require.Equal(t, want, locked)
 	require.Less(t, proxy.plain, 15)
@@ -118,9 +118,9 @@ func TestLockFreeAgainstModel(t *testing.T) {
 	regionsOfTen(t, client)
 	for round := range 60 {
 		txn, other := beginPessimistic(t, client), beginPessimistic(t, client)
-		lock, shares, n, regions := txn.LockFree, round%3 == 0, 1+r.IntN(8), 1+r.IntN(3)
+		lock, shares, n, regions := txn.Internal().LockFree, round%3 == 0, 1+r.IntN(8), 1+r.IntN(3)
 		if shares {
-			lock = txn.LockFreeShared
+			lock = txn.Internal().LockFreeShared
 		}
 		var list, unheld []string
 		var want []bool

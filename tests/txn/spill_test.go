@@ -169,10 +169,10 @@ func (m *spillModel) write() (err error) {
 	case n == 0:
 		val, err = "", m.txn.Delete([]byte(key))
 	case n == 1 && m.writes(0)[key] != "":
-		if err = m.txn.Insert([]byte(key), []byte(val)); m.txn.Err() == nil {
+		if err = m.txn.Insert([]byte(key), []byte(val)); m.txn.Internal().Err() == nil {
 			require.ErrorAs(m.t, err, new(*kvclient.KeyExistsError))
 		}
-		return m.txn.Err()
+		return m.txn.Internal().Err()
 	case n == 1 && m.visible()[key] == "":
 		if err = m.txn.Insert([]byte(key), []byte(val)); err == nil && m.pessimistic {
 			err = m.txn.Lock(m.t.Context(), keys(key), time.Minute)
@@ -187,11 +187,11 @@ func (m *spillModel) write() (err error) {
 func (m *spillModel) rollBackTo(at int) error {
 	savepoint, logged := m.savepoints[at][0], m.savepoints[at][1]
 	written := map[string]bool{}
-	for _, key := range m.txn.WrittenSince(savepoint) {
+	for _, key := range m.txn.Internal().WrittenSince(savepoint) {
 		written[string(key)] = true
 	}
-	if m.txn.RollbackTo(savepoint); m.txn.Err() != nil {
-		return m.txn.Err()
+	if m.txn.RollbackTo(savepoint); m.txn.Internal().Err() != nil {
+		return m.txn.Internal().Err()
 	}
 	require.Equal(m.t, slices.Sorted(maps.Keys(m.writes(logged))), slices.Sorted(maps.Keys(written)))
 	require.Equal(m.t, savepoint, m.txn.Savepoint())
@@ -203,16 +203,16 @@ func (m *spillModel) rollBackTo(at int) error {
 func (m *spillModel) checkRange(ctx context.Context) error {
 	start, end, reverse := m.key(), m.key(), m.rand.IntN(2) == 0
 	start, end = min(start, end), max(start, end)+"!"
-	r, writes := kvclient.KeyRange{Start: []byte(start), End: []byte(end)}, m.txn.Writes
+	r, writes := kvclient.KeyRange{Start: []byte(start), End: []byte(end)}, m.txn.Internal().Writes
 	if reverse {
-		writes = m.txn.WritesBackward
+		writes = m.txn.Internal().WritesBackward
 	}
 	var got []string
 	for key, val := range writes(r) {
 		got = append(got, string(key)+"="+string(val))
 	}
-	count := m.txn.CountWrites(r)
-	if err := m.txn.Err(); err != nil {
+	count := m.txn.Internal().CountWrites(r)
+	if err := m.txn.Internal().Err(); err != nil {
 		return err
 	}
 	require.Equal(m.t, pairsIn(m.writes(0), start, end, reverse), got)
@@ -298,7 +298,7 @@ func (m *spillModel) run(c *kvclient.Client, fs *faultyFS, seed int) (failed boo
 		requireNoLocks(t, c, m.prefix)
 		return true
 	}
-	require.True(t, m.txn.Spilled())
+	require.True(t, m.txn.Internal().Spilled())
 	fs.failAt.Store(0)
 	if seed%7 == 0 {
 		m.txn.Rollback()
@@ -330,7 +330,7 @@ func fill(t *testing.T, txn *kvclient.Txn, prefix string) {
 	for _, key := range numbered(prefix+"%03d", 300) {
 		require.NoError(t, txn.Set(key, []byte("filler")))
 	}
-	require.True(t, txn.Spilled())
+	require.True(t, txn.Internal().Spilled())
 }
 
 // A commit that fails in a middle chunk leaves neither writes nor locks, before that chunk or after it.
@@ -362,16 +362,16 @@ func TestSpilledReferences(t *testing.T) {
 	put(t, c, "parent/p", "1", "parent/q", "1", "parent/r", "1")
 	txn, err := c.BeginPessimistic(ctx)
 	require.NoError(t, err)
-	_, err = txn.Guard(ctx, keys("parent/q", "parent/r"), time.Minute)
+	_, err = txn.Internal().Guard(ctx, keys("parent/q", "parent/r"), time.Minute)
 	require.NoError(t, err)
 	require.NoError(t, txn.Delete([]byte("parent/p")))
 	removal := reference("p")
 	removal.Removes = true
-	txn.KeepReference(removal)
+	txn.Internal().KeepReference(removal)
 	fill(t, txn, "other")
 	put(t, c, "child/p/1", "1")
-	require.ErrorAs(t, txn.ConfirmRemovals(ctx), new(*kvclient.WriteConflictError))
-	require.NoError(t, txn.ConfirmRemovals(ctx), "removals are checked once")
+	require.ErrorAs(t, txn.Internal().ConfirmRemovals(ctx), new(*kvclient.WriteConflictError))
+	require.NoError(t, txn.Internal().ConfirmRemovals(ctx), "removals are checked once")
 	require.ErrorAs(t, txn.Commit(ctx), new(*kvclient.WriteConflictError))
 	fs.requireEmpty(t)
 	requireNoLocks(t, c, "")
@@ -406,8 +406,8 @@ func TestManyTransactionsSpillEarly(t *testing.T) {
 			}
 			txns = append(txns, txn)
 		}
-		require.False(t, txns[0].Spilled())
-		require.True(t, txns[7].Spilled())
+		require.False(t, txns[0].Internal().Spilled())
+		require.True(t, txns[7].Internal().Spilled())
 		for _, txn := range txns {
 			if round == 0 {
 				require.NoError(t, txn.Commit(t.Context()))
@@ -422,7 +422,7 @@ func TestKeySet(t *testing.T) {
 	c, fs := connectSpilling(t, startCluster(t, 1))
 	txn := begin(t, c)
 	defer txn.Rollback()
-	set, want := txn.NewKeySet(), numbered("k%03d", 500)
+	set, want := txn.Internal().NewKeySet(), numbered("k%03d", 500)
 	for round := range 2 {
 		for _, i := range rand.New(rand.NewPCG(1, 1)).Perm(len(want)) {
 			found, err := set.Contains(want[i])

@@ -195,7 +195,7 @@ type leaderStore struct {
 func (s leaderStore) BeginAt(ts uint64) catalog.Txn {
 	txn := s.c.BeginAt(ts)
 	txn.Snapshot().From(kvclient.FromLeader)
-	return txn
+	return txn.Internal()
 }
 
 // beginRestore prevents gateways from starting and records the restore in etcd. known is the record of an interrupted restore, or

@@ -107,7 +107,7 @@ func (g *Gateway) defineSchedule(ctx context.Context, stmt *dialect.BackupSchedu
 			return nil, err
 		}
 		if stored == nil {
-			return &s, catalog.ExcludeRestore(ctx, txn)
+			return &s, catalog.ExcludeRestore(ctx, txn.Internal())
 		}
 		if stored.Revision != old.Revision {
 			return nil, fmt.Errorf("another session has changed backup schedule %s: run the statement again", s.Name)

@@ -257,7 +257,7 @@ func (c *Copier) commit(ctx context.Context, save bool, write func(*kvclient.Txn
 		return err
 	}
 	if save {
-		if err := c.job.Save(ctx, txn); err != nil {
+		if err := c.job.Save(ctx, txn.Internal()); err != nil {
 			return err
 		}
 	}

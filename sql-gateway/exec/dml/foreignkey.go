@@ -58,7 +58,7 @@ func (tg *target) useForeignKeys() {
 		return
 	}
 	if !tg.env.ForeignKeyChecks {
-		if tg.env.Txn.HasReferences() {
+		if tg.env.Txn.Internal().HasReferences() {
 			tg.unchecked = newForeignKeys(nil, tg)
 		}
 		return
@@ -205,12 +205,12 @@ func (k *foreignKeys) findParent(ctx context.Context, ref *reference, r []datum.
 	if err != nil || !found {
 		return false, err
 	}
-	if val, _ := k.c.env.Txn.Written(parent); val != nil && ref.unique || k.c.env.Constraints != nil {
+	if val, _ := k.c.env.Txn.Internal().Written(parent); val != nil && ref.unique || k.c.env.Constraints != nil {
 		return true, nil // no other transaction can remove it
 	}
 	own, err := k.tg.keyPrefix(ref.index, ref.from, r, ref.from)
 	if err == nil {
-		k.c.env.Txn.KeepReference(kvclient.Reference{Child: own, Parent: parent, Exact: ref.unique})
+		k.c.env.Txn.Internal().KeepReference(kvclient.Reference{Child: own, Parent: parent, Exact: ref.unique})
 	}
 	return err == nil, err
 }
@@ -230,7 +230,7 @@ func (k *foreignKeys) waive(was, now []datum.Datum) error {
 			if err != nil {
 				return err
 			}
-			k.tg.env.Txn.WaiveReferences(prefix)
+			k.tg.env.Txn.Internal().WaiveReferences(prefix)
 		}
 		return nil
 	}

@@ -69,7 +69,7 @@ func (v *readCache) reset() { *v = readCache{env: v.env} }
 
 // get returns nil for a key that does not exist.
 func (v *readCache) get(ctx context.Context, key []byte) ([]byte, error) {
-	if val, written := v.env.Txn.Written(key); written {
+	if val, written := v.env.Txn.Internal().Written(key); written {
 		return val, nil
 	}
 	if val, ok := v.vals[string(key)]; ok {
@@ -86,7 +86,7 @@ func (v *readCache) prefetch(ctx context.Context, keys [][]byte) error {
 // guard reports whether a key exists, and if so keeps other transactions from changing it. Keys that this transaction has written
 // need no guard: they are locked already, or will be.
 func (v *readCache) guard(ctx context.Context, key []byte) (found bool, err error) {
-	if val, written := v.env.Txn.Written(key); written {
+	if val, written := v.env.Txn.Internal().Written(key); written {
 		return val != nil, nil
 	}
 	if _, asked := v.guarded[string(key)]; !asked {
@@ -103,7 +103,7 @@ func (v *readCache) guardBatch(ctx context.Context, keys [][]byte) error {
 		return v.prefetch(ctx, keys)
 	}
 	fresh := slices.DeleteFunc(slices.Clone(keys), func(k []byte) bool {
-		_, written := v.env.Txn.Written(k)
+		_, written := v.env.Txn.Internal().Written(k)
 		_, asked := v.guarded[string(k)]
 		return written || asked
 	})
@@ -136,7 +136,7 @@ func (v *readCache) scan(ctx context.Context, prefix []byte) (out []pair, err er
 	}
 	if slices.ContainsFunc(v.complete, func(index []byte) bool { return bytes.HasPrefix(prefix, index) }) {
 		for _, p := range base {
-			if val, written := v.env.Txn.Written(p.key); !written {
+			if val, written := v.env.Txn.Internal().Written(p.key); !written {
 				out = append(out, p)
 			} else if val != nil {
 				out = append(out, pair{p.key, val})
@@ -144,7 +144,7 @@ func (v *readCache) scan(ctx context.Context, prefix []byte) (out []pair, err er
 		}
 		return out, nil
 	}
-	for key, val := range v.env.Txn.Writes(kvclient.PrefixRange(prefix)) {
+	for key, val := range v.env.Txn.Internal().Writes(kvclient.PrefixRange(prefix)) {
 		n, replaces := slices.BinarySearchFunc(base, key, func(p pair, key []byte) int { return bytes.Compare(p.key, key) })
 		out, base = append(out, base[:n]...), base[n:]
 		if replaces {
@@ -154,7 +154,7 @@ func (v *readCache) scan(ctx context.Context, prefix []byte) (out []pair, err er
 			out = append(out, pair{key, val})
 		}
 	}
-	return append(out, base...), v.env.Txn.Err()
+	return append(out, base...), v.env.Txn.Internal().Err()
 }
 
 // examineWrites removes from complete the indexes in which the transaction has set a key.
@@ -164,13 +164,13 @@ func (v *readCache) examineWrites() error {
 	}
 	txn, since := v.env.Txn, v.examined
 	v.examined = txn.Savepoint()
-	return txn.EachWrittenSince(since, func(keys [][]byte) error {
+	return txn.Internal().EachWrittenSince(since, func(keys [][]byte) error {
 		for _, key := range keys {
 			v.complete = slices.DeleteFunc(v.complete, func(index []byte) bool {
 				if !bytes.HasPrefix(key, index) {
 					return false
 				}
-				val, _ := txn.Written(key)
+				val, _ := txn.Internal().Written(key)
 				return val != nil
 			})
 		}
@@ -237,7 +237,7 @@ func (v *readCache) prefetchUpTo(ctx context.Context, prefixes [][]byte, limit i
 // hasSampledPair reports whether one of the sampled pairs under prefix still exists.
 func (v *readCache) hasSampledPair(prefix []byte) bool {
 	return slices.ContainsFunc(v.samples[string(prefix)], func(p pair) bool {
-		val, written := v.env.Txn.Written(p.key)
+		val, written := v.env.Txn.Internal().Written(p.key)
 		return !written || val != nil
 	})
 }

@@ -160,7 +160,7 @@ func (k *foreignKeys) protectRemoval(ctx context.Context, ref *reference, was []
 	}
 	ix := k.tg.table.KeyIndex(ref.from)
 	exact := ix.Unique && len(ix.Columns) == len(ref.from)
-	k.c.env.Txn.KeepReference(kvclient.Reference{Child: child, Parent: own, Exact: exact, Removes: true})
+	k.c.env.Txn.Internal().KeepReference(kvclient.Reference{Child: child, Parent: own, Exact: exact, Removes: true})
 	return nil
 }
 

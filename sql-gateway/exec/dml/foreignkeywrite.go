@@ -142,7 +142,7 @@ func (c *cascade) guardUnique(ctx context.Context, ref *reference, key []byte) (
 		return c.cache.guard(ctx, key)
 	}
 	val, err := c.cache.get(ctx, key)
-	if _, written := c.env.Txn.Written(key); written || err != nil {
+	if _, written := c.env.Txn.Internal().Written(key); written || err != nil {
 		return val != nil, err
 	}
 	if c.env.readRow(key); val == nil {

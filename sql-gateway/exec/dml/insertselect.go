@@ -66,7 +66,7 @@ func (in *inserter) fromPlan(ctx context.Context, stmt *ast.InsertStmt, plan *pl
 		}
 	}
 	if in.exceedsMemory(src) && in.env.MayBulk != nil && in.env.MayBulk() {
-		in.env.Txn.SwitchToBulk()
+		in.env.Txn.Internal().SwitchToBulk()
 	}
 	if err = in.writeSource(ctx, plan, src); err == nil && interleave {
 		warnOfUnseenWrites(in.env, plan, src, in.tg.table)

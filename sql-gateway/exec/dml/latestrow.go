@@ -16,7 +16,7 @@ func (tg *target) latest(r []datum.Datum, handle, key []byte) (now []datum.Datum
 	if !tg.cascadeTarget && !invariants.Enabled {
 		return r, false, nil
 	}
-	val, written := tg.env.Txn.Written(key)
+	val, written := tg.env.Txn.Internal().Written(key)
 	switch {
 	case written && val == nil:
 		if invariants.Enabled && !tg.cascadeTarget {

@@ -224,7 +224,7 @@ func (l *lookup) taken(x Entry, index int, not []byte) (*conflict, error) {
 
 // value is that of a key now; nil: it is free.
 func (l *lookup) value(key []byte) []byte {
-	if val, written := l.tg.env.Txn.Written(key); written {
+	if val, written := l.tg.env.Txn.Internal().Written(key); written {
 		return val
 	}
 	return l.state[string(key)]

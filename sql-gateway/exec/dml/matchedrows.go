@@ -43,7 +43,7 @@ type tableRows struct {
 func (tr *tableRows) followScan(t *bind.DMLTable, where ast.ExprNode, limit *ast.Limit) {
 	tr.conditions = t.Conditions
 	if tr.refills = limit != nil && t.View == nil && (where == nil || !bind.HasSubquery(where)); tr.refills {
-		tr.seen = tr.tg.env.Txn.NewKeySet()
+		tr.seen = tr.tg.env.Txn.Internal().NewKeySet()
 	}
 }
 
@@ -62,7 +62,7 @@ func newTableRows(env *Env, t *bind.DMLTable, res *Result, multiTable bool) (tr 
 		tg.partitions.selected = t.Partitions
 	}
 	if multiTable || t.View != nil { // a view may join
-		tr.seen = env.Txn.NewKeySet()
+		tr.seen = env.Txn.Internal().NewKeySet()
 	}
 	return tr, nil
 }

@@ -100,9 +100,9 @@ func (f *freeRows) keys(b rowBatch, from, to int) ([][][]byte, error) {
 // Repeating the statement instead would make the consumers of a queue restart each other.
 func (f *freeRows) lock(ctx context.Context, rows [][][]byte, n int) (free []bool, err error) {
 	txn := f.env.Txn
-	lockKeys, lockRows := txn.LockFree, txn.LockFreeGroups
+	lockKeys, lockRows := txn.Internal().LockFree, txn.Internal().LockFreeGroups
 	if f.env.SharesLocks {
-		lockKeys, lockRows = txn.LockFreeShared, txn.LockFreeGroupsShared
+		lockKeys, lockRows = txn.Internal().LockFreeShared, txn.Internal().LockFreeGroupsShared
 	}
 	if slices.ContainsFunc(rows, func(keys [][]byte) bool { return len(keys) != 1 }) {
 		free, err = lockRows(ctx, rows, n)

@@ -125,7 +125,7 @@ func (tg *target) stored(f *field, d datum.Datum) (datum.Datum, error) {
 
 // rowWritten ends the change of a row. Its keys in the transaction keep their blocks alive, with the old rows that are in them.
 func (tg *target) rowWritten(record []byte) error {
-	tg.env.Txn.Pin(tg.mem.allocated)
+	tg.env.Txn.Internal().Pin(tg.mem.allocated)
 	tg.mem.allocated = 0
 	return tg.logChange(record)
 }

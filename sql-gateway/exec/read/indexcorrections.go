@@ -145,7 +145,7 @@ func (c *indexCorrector) set(key, val []byte) {
 func (c *indexCorrector) replaceEntries(rows map[string][]byte) error {
 	var current []dml.Entry
 	for key, before := range rows {
-		now, written := c.txn.Written([]byte(key))
+		now, written := c.txn.Internal().Written([]byte(key))
 		if !written {
 			continue
 		}
@@ -154,7 +154,7 @@ func (c *indexCorrector) replaceEntries(rows map[string][]byte) error {
 			return err
 		}
 		for _, e := range stale {
-			if own, _ := c.txn.Written(e.Key); own == nil { // else the unique key belongs to a written row now
+			if own, _ := c.txn.Internal().Written(e.Key); own == nil { // else the unique key belongs to a written row now
 				c.set(e.Key, nil)
 			}
 		}
@@ -181,7 +181,7 @@ func (c *indexCorrector) entriesOf(key, val []byte) ([]dml.Entry, error) {
 func (c *indexCorrector) firstWrites(limit int) (own map[string][]byte, all bool) {
 	own = make(map[string][]byte)
 	for _, r := range c.ranges {
-		for key, val := range c.txn.Writes(r) {
+		for key, val := range c.txn.Internal().Writes(r) {
 			if len(own) == limit {
 				return nil, false
 			}
@@ -195,7 +195,7 @@ func (c *indexCorrector) firstWrites(limit int) (own map[string][]byte, all bool
 func (c *indexCorrector) writesOf(keys []string) map[string][]byte {
 	own := make(map[string][]byte)
 	for _, key := range keys {
-		if val, written := c.txn.Written([]byte(key)); written && inRanges(c.ranges, key) {
+		if val, written := c.txn.Internal().Written([]byte(key)); written && inRanges(c.ranges, key) {
 			own[key] = val
 		}
 	}
@@ -205,7 +205,7 @@ func (c *indexCorrector) writesOf(keys []string) map[string][]byte {
 // unwrittenRow returns the record key of a unique entry, or nil if the entry is not unique or the transaction has written its row.
 func (c *indexCorrector) unwrittenRow(key, val []byte) []byte {
 	record, unique := c.codec.RecordKey(key, val)
-	if _, written := c.txn.Written(record); !unique || written {
+	if _, written := c.txn.Internal().Written(record); !unique || written {
 		return nil
 	}
 	return record

@@ -76,7 +76,7 @@ func (o *overlay) writes(ranges []kvclient.KeyRange, budget int) (writes []dag.W
 	}
 	writes = slices.Clone(patch)
 	for _, kr := range ranges {
-		for key, val := range o.txn.Writes(kr) {
+		for key, val := range o.txn.Internal().Writes(kr) {
 			if budget -= len(key) + len(val); budget < 0 || len(writes) == dag.MaxWrites {
 				return nil, false
 			}
@@ -90,7 +90,7 @@ func (o *overlay) writes(ranges []kvclient.KeyRange, budget int) (writes []dag.W
 	if invariants.Enabled {
 		checkWrites(writes, ranges)
 	}
-	return writes, o.txn.Err() == nil
+	return writes, o.txn.Internal().Err() == nil
 }
 
 func checkWrites(writes []dag.Write, ranges []kvclient.KeyRange) {

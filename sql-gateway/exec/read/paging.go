@@ -49,9 +49,9 @@ func cutAfterWrites(txn *kvclient.Txn, ranges []kvclient.KeyRange, size int, des
 		if desc {
 			i = len(ranges) - 1 - i
 		}
-		writes := txn.Writes
+		writes := txn.Internal().Writes
 		if desc {
-			writes = txn.WritesBackward
+			writes = txn.Internal().WritesBackward
 		}
 		for key, val := range writes(ranges[i]) {
 			switch size -= max(len(key)+len(val), pageBytesPerWrite); {

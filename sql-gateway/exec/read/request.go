@@ -23,7 +23,7 @@ const fewRows = 2000
 func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Request {
 	if req.Table == nil || req.Table.Files == nil {
 		r.NoteScan(req)
-		txn.TrackRead(req.Ranges...)
+		txn.Internal().TrackRead(req.Ranges...)
 	}
 	out := &distsql.Request{
 		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.Replicas(resultSize(req)),
@@ -67,7 +67,7 @@ func (r *Reader) hasManyGroups(req *exec.ReadRequest) bool {
 func (r *Reader) scanRequest(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Request {
 	out := r.request(txn, req)
 	if out.From == kvclient.FromLeader && max(req.Rows, req.Scanned) <= largeReadRows {
-		out.From = txn.Replicas()
+		out.From = txn.Internal().Replicas()
 	}
 	return out
 }

@@ -21,7 +21,7 @@ func (k *Keys) Add(txn *kvclient.Txn, key []byte) {
 		return
 	}
 	if k.list = append(k.list, key); len(k.list) > listMax {
-		k.set = txn.NewKeySet()
+		k.set = txn.Internal().NewKeySet()
 		for _, key := range k.list {
 			k.set.Add(key)
 		}
@@ -36,7 +36,7 @@ func (k *Keys) Empty() bool { return k.set == nil && len(k.list) == 0 }
 func (k *Keys) AtMost(n int) bool { return k.set == nil && len(k.list) <= n }
 
 // HeldBy reports whether the keys are few, and a pessimistic transaction holds their locks.
-func (k *Keys) HeldBy(txn *kvclient.Txn) bool { return k.set == nil && txn.Holds(k.list) }
+func (k *Keys) HeldBy(txn *kvclient.Txn) bool { return k.set == nil && txn.Internal().Holds(k.list) }
 
 // Clear drops the keys. Without it their files stay until the transaction ends.
 func (k *Keys) Clear() {

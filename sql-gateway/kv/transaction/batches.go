@@ -48,7 +48,7 @@ func (b *batches) flush(ctx context.Context) error {
 	if err := b.renew(ctx); err != nil {
 		return errors.Join(b.await(ctx), err)
 	}
-	b.env.Txn.Reserve(writes + writes/8) // the next batch is much like this one
+	b.env.Txn.Internal().Reserve(writes + writes/8) // the next batch is much like this one
 	return nil
 }
 
@@ -102,7 +102,7 @@ func (s *State) ConfirmDuplicates(ctx context.Context, txn *kvclient.Txn, keys *
 		for i, key := range stored {
 			locks[i].KeyRange = kvclient.PointRange(key)
 		}
-		locker := txn.RangeLocker()
+		locker := txn.Internal().RangeLocker()
 		defer locker.Close()
 		if err := locker.Await(ctx, locks, txn.ReadTS(), wait); !errors.As(err, new(*kvclient.WriteConflictError)) {
 			return err
@@ -113,7 +113,7 @@ func (s *State) ConfirmDuplicates(ctx context.Context, txn *kvclient.Txn, keys *
 
 // withoutOwnKeys returns those of the taken keys that txn has not inserted itself.
 func withoutOwnKeys(ctx context.Context, txn *kvclient.Txn, taken [][]byte) ([][]byte, error) {
-	taken = slices.DeleteFunc(slices.Clone(taken), func(key []byte) bool { _, own := txn.Written(key); return own })
+	taken = slices.DeleteFunc(slices.Clone(taken), func(key []byte) bool { _, own := txn.Internal().Written(key); return own })
 	if !txn.Flushed() || len(taken) == 0 {
 		return taken, nil
 	}

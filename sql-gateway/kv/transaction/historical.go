@@ -69,7 +69,7 @@ func (s *State) OpenAt(ctx context.Context, ts uint64) (*Transaction, error) {
 		return nil, err
 	}
 	kv := s.gateway.Client.BeginAt(ts)
-	s.txn = &Transaction{Txn: kv, Snapshot: p, snap: newSnapshot(kv, nil, false), since: time.Now()}
+	s.txn = &Transaction{InternalTxn: kv.Internal(), Snapshot: p, snap: newSnapshot(kv, nil, false), since: time.Now()}
 	return s.txn, nil
 }
 

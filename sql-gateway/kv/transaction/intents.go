@@ -11,7 +11,7 @@ import (
 )
 
 // With range locks, a pessimistic statement takes intents on the keys that it writes without locking them, so that searches wait
-// for its rows; see kvclient.Txn.DeclareWrite. If it makes another lock request, it takes them at the same time.
+// for its rows; see kvclient.InternalTxn.DeclareWrite. If it makes another lock request, it takes them at the same time.
 //
 // An UPDATE or DELETE by primary key has its lock before it knows the index entries, and would need a second round trip. It takes
 // the intents in the background instead. To other transactions that is as if the statement had run a moment later. Its own
@@ -85,7 +85,7 @@ func (s *Statement) readsOnlyByKey() bool {
 func (s *Statement) lockWritten(ctx context.Context, keys record.Keys) error {
 	txn := s.Txn.Txn
 	lock := func() error { return s.Lock.AcquireAll(ctx, txn, keys) }
-	intents := s.Search != nil && txn.HasPendingIntents()
+	intents := s.Search != nil && txn.Internal().HasPendingIntents()
 	if keys.Empty() && !intents {
 		return nil
 	}
@@ -95,9 +95,9 @@ func (s *Statement) lockWritten(ctx context.Context, keys record.Keys) error {
 	case !intents:
 		return lock()
 	case s.Search.requested || s.Rerunnable || !keys.HeldBy(txn):
-		return txn.LockIntents(ctx, s.Lock.Wait, lock)
+		return txn.Internal().LockIntents(ctx, s.Lock.Wait, lock)
 	}
-	txn.LockIntentsLater()
+	txn.Internal().LockIntentsLater()
 	return nil
 }
 

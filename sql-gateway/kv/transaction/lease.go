@@ -64,8 +64,8 @@ func (s *State) dependsOnPresent() bool {
 
 // fence lets a transaction commit only while the session's locks are in force.
 func (s *State) fence(txn *kvclient.Txn) {
-	txn.SetFence(s.gateway.Catalog.Fence(s.tables))
+	txn.Internal().SetFence(s.gateway.Catalog.Fence(s.tables))
 	if s.epoch != nil {
-		txn.SetLease(s.epoch)
+		txn.Internal().SetLease(s.epoch)
 	}
 }

@@ -57,10 +57,10 @@ func (t *Transaction) eachWritten(savepoint int, wanted func(tablekey.Key) bool,
 
 // refresh discards what is known of another snapshot, or of writes that have been rolled back.
 func (o *overtakenRows) refresh(t *kvclient.Txn) {
-	if ts := t.SnapshotTS(); o.ts != ts {
+	if ts := t.Internal().SnapshotTS(); o.ts != ts {
 		o.ts, o.tables, o.indexes = ts, make(map[int64]*overtakenTable), nil
 	}
-	intact := t.IntactWrites()
+	intact := t.Internal().IntactWrites()
 	for _, table := range o.tables {
 		table.checked = min(table.checked, intact)
 	}

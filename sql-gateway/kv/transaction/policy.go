@@ -268,7 +268,7 @@ const (
 )
 
 // reliesOnLocks continues the table. A transaction that has relied on its locks fails if one is lost and another transaction may
-// have taken it, even if no key has changed; see kvclient.Txn.RelyOnLocks.
+// have taken it, even if no key has changed; see kvclient.InternalTxn.RelyOnLocks.
 //
 // A client may act on whatever a statement has returned, such as an AUTO_INCREMENT value, so every transaction of several
 // statements relies. Within its only statement, an autocommit one does not as long as all its reads stay locked.

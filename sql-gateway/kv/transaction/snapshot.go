@@ -45,7 +45,7 @@ const (
 //
 // The operators of a plan may call fix and isFixed concurrently. All else belongs to the session's goroutine.
 type txnSnapshot struct {
-	kv *kvclient.Txn
+	kv kvclient.InternalTxn
 	// perStatement is set under READ COMMITTED, where no statement depends on the snapshot of an earlier one.
 	perStatement bool
 	state        atomic.Uint32    // a snapshotState
@@ -58,7 +58,7 @@ type txnSnapshot struct {
 
 // newSnapshot returns the snapshot of kv in snapshotNone. known is a schema that is not newer than kv.
 func newSnapshot(kv *kvclient.Txn, known *schema.Snapshot, perStatement bool) txnSnapshot {
-	return txnSnapshot{kv: kv, perStatement: perStatement, knownSchema: known}
+	return txnSnapshot{kv: kv.Internal(), perStatement: perStatement, knownSchema: known}
 }
 
 func (s *txnSnapshot) current() snapshotState { return snapshotState(s.state.Load()) }
@@ -171,7 +171,7 @@ func (s *txnSnapshot) read() { s.kv.ReadSnapshot() }
 // resume returns to the read timestamp of a view.
 func (s *txnSnapshot) resume(view kvclient.View) { s.kv.SetView(view) }
 
-// speculate reads key without a new timestamp; see kvclient.Txn.ReadSpeculatively.
+// speculate reads key without a new timestamp; see kvclient.InternalTxn.ReadSpeculatively.
 func (s *txnSnapshot) speculate(ctx context.Context, key []byte) error {
 	return s.kv.ReadSpeculatively(ctx, key)
 }
@@ -181,7 +181,7 @@ func (s *txnSnapshot) ensure(ctx context.Context) error { return s.kv.EnsureSnap
 
 // SnapshotOf returns what txn reads, without its own writes. Unlike txn.Snapshot, it is never a deferred snapshot.
 func SnapshotOf(ctx context.Context, txn *kvclient.Txn) (*kvclient.Snapshot, error) {
-	if err := txn.EnsureSnapshot(ctx); err != nil {
+	if err := txn.Internal().EnsureSnapshot(ctx); err != nil {
 		return nil, err
 	}
 	return txn.Snapshot(), nil

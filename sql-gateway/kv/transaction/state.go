@@ -185,26 +185,27 @@ func (s *State) start(ctx context.Context, mode Mode, isolation string, mayDefer
 		return nil, err
 	}
 	if s.MultiStatement() {
-		kv.AcceptEarlyLocks()
+		kv.Internal().AcceptEarlyLocks()
 		if mode != Pessimistic {
-			kv.Yield()
+			kv.Internal().Yield()
 		}
 	} else {
-		kv.Single()
+		kv.Internal().Single()
 	}
 	if s.Locks != nil {
 		if s.Locks.ResetLocks(s.autocommits()); !s.autocommits() {
-			kv.ObserveLocks(s.Locks)
+			kv.Internal().ObserveLocks(s.Locks)
 		}
 	}
 	if validates {
 		kv.SetSerializable()
 	}
-	kv.SetResourceControl(s.Control)
+	kv.Internal().SetResourceControl(s.Control)
 	s.fence(kv)
 	perStatement := s.MultiStatement() && mode == Pessimistic && readsCommitted(isolation)
 	s.txn = &Transaction{
-		Txn: kv, Pessimistic: mode == Pessimistic, since: time.Now(), snap: newSnapshot(kv, known, perStatement), ranges: ranges,
+		InternalTxn: kv.Internal(), Pessimistic: mode == Pessimistic, since: time.Now(),
+		snap: newSnapshot(kv, known, perStatement), ranges: ranges,
 		readCommitted: perStatement, noGapLocks: readsCommitted(isolation),
 	}
 	return s.txn, nil
@@ -234,7 +235,7 @@ func (s *State) BeginSeparate(ctx context.Context) (*kvclient.Txn, error) {
 	if err != nil {
 		return nil, err
 	}
-	kv.SetResourceControl(s.Control)
+	kv.Internal().SetResourceControl(s.Control)
 	s.fence(kv)
 	return kv, nil
 }
@@ -284,7 +285,8 @@ func (s *State) ReadOnly() bool {
 
 // writesPermanentKeys reports whether txn has written anything but temporary tables.
 func writesPermanentKeys(txn *kvclient.Txn) bool {
-	return txn.HasWrites(kvclient.KeyRange{End: temporaryKeys.Start}) || txn.HasWrites(kvclient.KeyRange{Start: temporaryKeys.End})
+	return txn.Internal().HasWrites(kvclient.KeyRange{End: temporaryKeys.Start}) ||
+		txn.Internal().HasWrites(kvclient.KeyRange{Start: temporaryKeys.End})
 }
 
 // Commit commits the transaction. It releases the metadata locks even if the commit fails.

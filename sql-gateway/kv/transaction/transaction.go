@@ -32,7 +32,7 @@ const (
 
 // Transaction is an open transaction.
 type Transaction struct {
-	*kvclient.Txn
+	kvclient.InternalTxn
 	// Snapshot is the snapshot of a historical transaction, and nil for other transactions.
 	Snapshot    *Snapshot
 	Pessimistic bool

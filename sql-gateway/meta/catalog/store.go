@@ -48,10 +48,10 @@ func (s clientStore) Begin(ctx context.Context) (Txn, error) {
 	// Metadata is small, and without it nothing can be dropped, nor gateways stay members.
 	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlmostFull)
 	txn.SetPriority(kvrpcpb.CommandPri_High)
-	return txn, nil
+	return txn.Internal(), nil
 }
 
-func (s clientStore) BeginAt(ts uint64) Txn { return s.Client.BeginAt(ts) }
+func (s clientStore) BeginAt(ts uint64) Txn { return s.Client.BeginAt(ts).Internal() }
 
 // inTxn runs do in a transaction; of two that write the same, the other one counts.
 func inTxn(ctx context.Context, store Store, do func(Txn) error) error {
