@@ -23,7 +23,7 @@ TPCDS_KIT ?= https://github.com/gregrahn/tpcds-kit
 # Code that is older than the linters, which the first release has, is left as it is.
 LINTED_SINCE = $(firstword $(shell cat tests/process/testdata/releases))
 # The Go API, as docs/guides/go-client.md lists it, and the last release, with which it must stay compatible.
-API       = storage/kvclient server/embedded server/flight executor/dagjson codec/column codec/datum codec/value codec/memcmp sql-gateway/kvclient \
+API       = storage/kvclient server/embedded server/flight executor/dagjson codec/column codec/datum codec/value codec/memcmp \
             sql-gateway/planclient executor/wasm/guest
 RELEASE   = $(lastword $(shell cat tests/process/testdata/releases))
 # The packages whose tests check the generated sections of docs/. Two of them write the same page, hence -p 1 below.

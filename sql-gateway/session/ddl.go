@@ -11,7 +11,6 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/datum"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/exec/ddl"
 	"github.com/scree-db/scree/sql-gateway/exec/safeguard"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
@@ -222,7 +221,7 @@ func (c schemaChange) checkPlacement() error {
 	if c.s.gw.Placement.Driver == nil {
 		return schema.NotSupported("placement policies without a placement driver")
 	}
-	return c.s.gw.Client.Features().Require(c.ctx, feature.PlacementPolicies)
+	return nil
 }
 
 // syncPlacement sends the placement rules to the placement driver after a schema change. If that fails, a background job sends them

@@ -10,10 +10,8 @@ import (
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
-	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
@@ -24,19 +22,7 @@ var (
 	_ scalar.Vars         = functions{}
 	_ scalar.SessionFuncs = functions{}
 	_ expr.Session        = functions{}
-	_ scalar.SpatialGate  = functions{}
-	_ physical.Stores     = functions{}
 )
-
-// StoresSupport implements physical.Stores.
-func (f functions) StoresSupport(needed feature.Feature) bool {
-	return f.e.s.gw.Client.Features().Active(needed)
-}
-
-// RequireSpatial implements scalar.SpatialGate.
-func (f functions) RequireSpatial(needed feature.Feature) error {
-	return f.e.s.gw.Client.Features().Require(f.e.ctx, needed)
-}
 
 // SysVar implements scalar.Vars.
 func (f functions) SysVar(name string, global bool) (string, bool) {

@@ -1,7 +1,6 @@
 package sqlserver
 
 import (
-	"context"
 	"crypto/tls"
 
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -38,7 +37,7 @@ func (s *Server) describeTLS(vars map[string]string) {
 }
 
 // checkTLSSetting is checkGlobal for the variables about TLS.
-func (s *Server) checkTLSSetting(ctx context.Context, name, val string) error {
+func (s *Server) checkTLSSetting(name, val string) error {
 	if val == "ON" && name == requireTLS && s.TLS() == nil {
 		return sqlerr.Errorf(codeNoSecureTransport,
 			"No secure transports (SSL or Shared Memory) are configured, unable to set --require_secure_transport=ON.")

@@ -52,7 +52,7 @@ func (s *Server) fixedVars() map[string]string {
 // checkGlobal rejects values of global variables that this server cannot support. For example, require_secure_transport without TLS
 // would lock out all clients.
 func (s *Server) checkGlobal(ctx context.Context, name, val string) error {
-	if err := s.checkTLSSetting(ctx, name, val); err != nil {
+	if err := s.checkTLSSetting(name, val); err != nil {
 		return err
 	}
 	switch name {

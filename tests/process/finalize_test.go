@@ -26,6 +26,9 @@ func (u *upgrade) requireGated() {
 	u.pending = state["latest_version"] != feature.Floor.String()
 	require.Equal(u.t, !u.pending, state["finalized"])
 	require.Zero(u.t, state["blockers"])
+	_, err := u.gateways[0].open(u.t).Exec("SET GLOBAL scree_default_collations = 'mysql'")
+	require.ErrorContains(u.t, err, "Error 1235")
+	require.ErrorContains(u.t, err, feature.FinalizeHint)
 }
 
 // undo returns all processes to the old release, which must then read everything.

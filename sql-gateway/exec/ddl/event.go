@@ -31,7 +31,7 @@ func (s *Statement) createEvent(ctx context.Context, db string, h *program.Heade
 	if err != nil {
 		return err
 	}
-	if _, err := s.compileRoutine(ctx, h, &origin); err != nil {
+	if _, err := compileRoutine(h, &origin); err != nil {
 		return err
 	}
 	r := &schema.Routine{
@@ -176,7 +176,7 @@ func (s *Statement) alterEvent(ctx context.Context, db string, h *program.Header
 	}
 	if h.Body == "" {
 		origin.SQLMode = old.SQLMode // it belongs to the body
-	} else if _, err := s.compileRoutine(ctx, h, &origin); err != nil {
+	} else if _, err := compileRoutine(h, &origin); err != nil {
 		return err
 	}
 	s.warnOfEventZone(db, old.Name, &schedule)

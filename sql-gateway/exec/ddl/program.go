@@ -122,7 +122,7 @@ func (s *Statement) createRoutine(ctx context.Context, db string, h *program.Hea
 		return nil
 	}
 	h.Name.DB = db
-	p, err := s.compileRoutine(ctx, h, &origin)
+	p, err := compileRoutine(h, &origin)
 	if err != nil {
 		return err
 	}
@@ -215,7 +215,7 @@ func (s *Statement) createTrigger(ctx context.Context, db string, h *program.Hea
 	if tr.Origin, err = s.origin(h, db); err != nil {
 		return err
 	}
-	if err := s.checkTrigger(ctx, t, tr); err != nil {
+	if err := checkTrigger(t, tr); err != nil {
 		return err
 	}
 	return s.Catalog.CreateTrigger(ctx, db, t.Name, tr, schema.TriggerOrder{Precedes: h.Order == "PRECEDES", Other: h.Other})

@@ -41,7 +41,7 @@ func (s *Statement) createView(ctx context.Context, stmt *dialect.CreateViewStmt
 	if err != nil {
 		return err
 	}
-	if err := s.checkStoredQuery(ctx, def.Select); err != nil {
+	if err := refuseCredentials(def.Select, 0); err != nil {
 		return err
 	}
 	def.Collate = schema.ConnectionCollation(ctx)

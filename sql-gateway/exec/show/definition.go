@@ -4,27 +4,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
-
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
-// This file adapts the statements of SHOW CREATE to the cluster and the session.
-
-// hidesExtensions reports whether all gateways read the comments of syntax.Hide.
-func (q *request) hidesExtensions() bool {
-	return q.Catalog().Features().Active(feature.HiddenExtensions)
-}
-
-// definition returns a statement, which is written in the given mode, in a form that every gateway reads alike.
-func (q *request) definition(text string, mode mysql.SQLMode) string {
-	if q.hidesExtensions() {
-		return text
-	}
-	return syntax.Reveal(text, mode)
-}
+// This file adapts the statements of SHOW CREATE to the session.
 
 func (q *request) variable(name string) string {
 	val, _ := q.PlanContext().Vars.SysVar(name, false)
@@ -48,8 +32,8 @@ func (q *request) quoted(text string) string {
 // headerNames counts the names with which the statement for a program begins: the definer's user and host, and its own.
 const headerNames = 3
 
-// programText is definition for a program. It requotes the first names; the rest is the creator's text.
+// programText requotes the first names of the statement for a program; the rest is the creator's text.
 func (q *request) programText(text string, o *schema.Origin, double bool, names int) string {
 	mode := syntax.ModeOf(o.SQLMode)
-	return q.quoting(double).Apply(q.definition(text, mode), mode, names)
+	return q.quoting(double).Apply(text, mode, names)
 }

@@ -197,7 +197,7 @@ func createTable(ctx context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	t.Add(tbl.Name, q.quoted(q.definition(text, 0)))
+	t.Add(tbl.Name, q.quoted(text))
 	return nil
 }
 
@@ -212,12 +212,7 @@ func createView(_ context.Context, q *request, t *Result) error {
 	if v.View == nil {
 		return sqlerr.New(mysql.ErrWrongObject, v.DB, v.Name, "VIEW")
 	}
-	var text string
-	if q.hidesExtensions() {
-		text = catalog.PortableViewText(q.Schema(), v, q.DB(), bind.NeedsQualifier)
-	} else {
-		text = catalog.CreateViewText(v, q.DB(), bind.NeedsQualifier)
-	}
+	text := catalog.PortableViewText(q.Schema(), v, q.DB(), bind.NeedsQualifier)
 	if q.hasMode("ANSI") {
 		parts := syntax.Parts(text, 0)
 		text = "CREATE" + text[parts[parts.Find("sql security")+2].To():]
@@ -246,7 +241,7 @@ func createDatabase(_ context.Context, q *request, t *Result) error {
 	if err != nil {
 		return err
 	}
-	t.Add(db.Name, q.quoted(q.definition(schema.CreateDatabaseText(db, q.stmt.IfNotExists, q.Style()), 0)))
+	t.Add(db.Name, q.quoted(schema.CreateDatabaseText(db, q.stmt.IfNotExists, q.Style())))
 	return nil
 }
 

@@ -144,7 +144,7 @@ func createUser(_ context.Context, q *request, t *Result) error {
 	}
 	if a := q.Catalog().Accounts().Get(name); a != nil {
 		text := a.ShowCreate(q.Access().Database(infoschema.SystemName)&account.Select != 0)
-		t.Add(q.quoted(q.definition(text, 0)))
+		t.Add(q.quoted(text))
 	}
 	return nil
 }

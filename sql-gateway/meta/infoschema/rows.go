@@ -17,7 +17,6 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/compat"
@@ -63,7 +62,6 @@ type Catalog interface {
 	PeekAutoIncs(ctx context.Context, ids []int64) (next func(*schema.Table) uint64, err error)
 	Accounts() *account.Set
 	Locks() *catalog.Locks
-	Features() *feature.Gate
 }
 
 // Row is one row: nil, string, int64, uint64, float64 or time.Time by the column's type.

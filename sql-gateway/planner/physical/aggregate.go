@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/executor/agg"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/wasm"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/planner/cost"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -33,9 +32,6 @@ func (pl *Planner) aggregation(n *logical.Aggregate) (Node, error) {
 	}
 	return pl.groupedAtOnce(n)
 }
-
-// Stores describes what the stores of the cluster support.
-type Stores interface{ StoresSupport(feature.Feature) bool }
 
 // groupedAtOnce plans a grouping by all keys of the rows that come.
 func (pl *Planner) groupedAtOnce(n *logical.Aggregate) (Node, error) {

@@ -11,12 +11,8 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/spatial"
 	"github.com/scree-db/scree/executor/expr"
-	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
-
-// SpatialGate reports whether the cluster can evaluate spatial functions.
-type SpatialGate interface{ RequireSpatial(feature.Feature) error }
 
 func spatialFunctions() map[string]fnDef {
 	defs := map[string]fnDef{}

@@ -1,8 +1,6 @@
 package ddl
 
 import (
-	"context"
-
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/interpreter"
@@ -20,13 +18,8 @@ func refuseCredentials(text string, mode mysql.SQLMode) error {
 	return nil
 }
 
-// checkStoredQuery checks the printed query of a view.
-func (s *Statement) checkStoredQuery(_ context.Context, text string) error {
-	return refuseCredentials(text, 0)
-}
-
 // compileRoutine compiles a routine or event that is to be stored.
-func (s *Statement) compileRoutine(_ context.Context, h *program.Header, o *schema.Origin) (*program.Program, error) {
+func compileRoutine(h *program.Header, o *schema.Origin) (*program.Program, error) {
 	if err := refuseCredentials(h.Body, syntax.ModeOf(o.SQLMode)); err != nil {
 		return nil, err
 	}
@@ -34,7 +27,7 @@ func (s *Statement) compileRoutine(_ context.Context, h *program.Header, o *sche
 }
 
 // checkTrigger compiles a trigger that is to be stored.
-func (s *Statement) checkTrigger(_ context.Context, t *schema.Table, tr *schema.Trigger) error {
+func checkTrigger(t *schema.Table, tr *schema.Trigger) error {
 	if err := refuseCredentials(tr.Body, syntax.ModeOf(tr.SQLMode)); err != nil {
 		return err
 	}
