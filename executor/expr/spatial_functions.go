@@ -14,8 +14,9 @@ func SpatialFunctions() map[string]SpatialFunction { return spatialFunctions() }
 
 var spatialFunctions = sync.OnceValue(func() map[string]SpatialFunction {
 	all := map[string]SpatialFunction{}
-	families := []spatialFamily{spatialConstructors(), spatialFormats(), spatialAccessors(), spatialRelations(), spatialOperations()}
-	for _, family := range families {
+	for _, family := range []spatialFamily{
+		spatialConstructors(), spatialFormats(), spatialAccessors(), spatialRelations(), spatialOperations(),
+	} {
 		for names, f := range family {
 			for name := range strings.FieldsSeq(names) {
 				all[name] = f

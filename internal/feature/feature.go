@@ -14,7 +14,6 @@
 package feature
 
 import (
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -28,8 +27,8 @@ type Version uint32
 const Floor Version = 8
 
 // ErrBelowFloor refuses to join running processes whose cluster version is below Floor.
-var ErrBelowFloor = errors.New("a rolling upgrade needs cluster version " + Floor.String() + ". If all processes run " + Floor.String() +
-	".0, run its scree ctl upgrade finalize first. Otherwise stop all processes of the cluster, then start them with this release")
+var ErrBelowFloor = fmt.Errorf("a rolling upgrade needs cluster version %s. If all processes run %[1]s.0, first run scree ctl "+
+	"upgrade finalize. Otherwise stop all processes of the cluster, then start them with this release", Floor)
 
 // String returns a text such as "0.6".
 func (v Version) String() string { return "0." + strconv.FormatUint(uint64(v), 10) }

@@ -22,8 +22,8 @@ import (
 //	a recreated or older state     the claims of stores, which record the version in their directories
 //	a finalization                 feature.Latest
 //
-// It is stored as the least TiKV version of stores. Processes of 0.5.0 and earlier do not read it. They find a record that they cannot
-// parse, and print it in their error: placement drivers the cluster ID with versionNote, and gateways gatewayGuard.
+// It is stored as the least TiKV version of stores. Processes of 0.5.0 and earlier do not read it. They find a record that they
+// cannot parse, and print it in their error: placement drivers the cluster ID with versionNote, and gateways gatewayGuard.
 const (
 	versionNote  = " (this cluster needs Scree %s.0 or later)"
 	gatewayGuard = gatewayRecords + "(this cluster needs Scree 0.6.0 or later)"
@@ -77,7 +77,8 @@ func (c *Core) raiseVersion(ctx context.Context, v feature.Version, with ...Pair
 	pairs := slices.Clone(with)
 	if v > c.features.Version() {
 		pairs = append(pairs, Pair{keyVersion, []byte(v.TiKV())})
-		pairs = append(pairs, Pair{keyClusterID, fmt.Appendf(nil, "%d"+versionNote, c.clusterID, v)}, Pair{gatewayGuard, []byte("{}")})
+		pairs = append(pairs, Pair{keyClusterID, fmt.Appendf(nil, "%d"+versionNote, c.clusterID, v)})
+		pairs = append(pairs, Pair{gatewayGuard, []byte("{}")})
 	}
 	if len(pairs) == 0 {
 		return nil

@@ -34,9 +34,9 @@ func TestFloorNeedsFullStop(t *testing.T) {
 	store.StatusAddress = oldStore.Listener.Addr().String()
 	record, err := store.Marshal()
 	require.NoError(t, err)
+	gateway := fmt.Sprintf(`{"addr":"g:4000","status_addr":%q,"supported_version":"0.7"}`, oldGateway.Listener.Addr())
 	for key, value := range map[string]string{
-		versionKey: store.Version, fmt.Sprintf("/scree/pd/store/%020d", 1): string(record),
-		"/scree/sql/gateway/1": fmt.Sprintf(`{"addr":"g:4000","status_addr":%q,"supported_version":"0.7"}`, oldGateway.Listener.Addr()),
+		versionKey: store.Version, fmt.Sprintf("/scree/pd/store/%020d", 1): string(record), "/scree/sql/gateway/1": gateway,
 	} {
 		_, err := etcd.Put(ctx, key, value)
 		require.NoError(t, err)

@@ -270,8 +270,8 @@ func (l *logWriter) takeBaseBackup(ctx context.Context) error {
 func (l *logWriter) takeFullBackup(ctx context.Context, m Manifest) (*Manifest, error) {
 	m.ClusterID, m.Release = l.ClusterID, l.Release
 	return l.writeFull(ctx, Options{
-		To: objectstore.Below(l.To, l.timeline.inDir(fullDir(m.TS))), SafePoints: l.SafePoints, Origin: l.Origin, Keyspaces: l.Keyspaces,
-		Dispatch: l.Dispatch, Progress: l.Progress, Logger: l.Logger, Manifest: m,
+		To: objectstore.Below(l.To, l.timeline.inDir(fullDir(m.TS))), SafePoints: l.SafePoints, Origin: l.Origin,
+		Keyspaces: l.Keyspaces, Dispatch: l.Dispatch, Progress: l.Progress, Logger: l.Logger, Manifest: m,
 	})
 }
 

@@ -97,7 +97,7 @@ var kinds = []kind{
 	{BackupTimelinePrefix, byName, false},       // backup: the timestamp that a timeline has reached, u64be
 	{diffPrefix, byName, false},                 // slot, decimal: schemaDiff as JSON
 	{databasePrefix, byID, true},                // Database as JSON
-	{tablePrefix, byID, true},                   // schema.TableRecord as JSON; those of earlier releases with the ids 1 and 2 are no tables
+	{tablePrefix, byID, true},                   // schema.TableRecord as JSON; the ids 1 and 2 are no tables
 	{autoIncPrefix, byID, false},                // of a table: first AUTO_INCREMENT value not yet reserved, u64be
 	{rowIDPrefix, byID, false},                  // of a table: first hidden row id not yet reserved, u64be
 	{statsPrefix, byID, true},                   // of a table: TableStats as JSON

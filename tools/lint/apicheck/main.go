@@ -94,7 +94,8 @@ func incompatibleChanges(oldTree, newTree string, api []string) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	return append(withoutRemovals(changes, string(listed)), undocumentedMethods(old[kvclient], current[kvclient], string(guide))...), nil
+	changes = withoutRemovals(changes, string(listed))
+	return append(changes, undocumentedMethods(old[kvclient], current[kvclient], string(guide))...), nil
 }
 
 // withoutRemovals returns the changes that are not listed, and a message for each line of the list that matches none.
