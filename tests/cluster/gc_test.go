@@ -148,7 +148,7 @@ func TestReadsBelowTheSafePoint(t *testing.T) {
 	sqltest.Exec(t, writer, "INSERT INTO t VALUES (3, 3)")
 	old, err := c.Client.TS(ctx)
 	require.NoError(t, err)
-	c.Exec("UPDATE t SET v = 10")
+	c.Exec("UPDATE t SET v = 10 WHERE id IN (1, 2)")
 	set(t, c, func(s *gcworker.Settings) { s.MaxWait = 600 * time.Millisecond }) // nobody waits for a transaction
 	var early *kvclient.GCTooEarlyError
 	eventually(t, "the safe point has passed", func() bool {
