@@ -55,6 +55,8 @@ func compareRows(_ *schema.Snapshot, t *schema.Table) (*catalog.Migration, error
 type changes struct {
 	columns           []bool // by offset
 	checks, partition bool
+	// keys has, by offset, the columns whose values get other keys. It may be nil.
+	keys []bool
 }
 
 func allChanged(t *schema.Table) changes {
@@ -112,12 +114,19 @@ func withRules(t *schema.Table, rules schema.Rules, c changes) *catalog.Migratio
 		}
 	}
 	m := &catalog.Migration{Table: draft}
-	isChanged := func(offset int) bool { return c.columns[offset] && t.Columns[offset].IsVirtual() }
+	isChanged := func(offset int) bool {
+		return c.columns[offset] && t.Columns[offset].IsVirtual() || c.keys != nil && c.keys[offset]
+	}
 	var names []string
 	for _, ix := range draft.Keys() {
 		if slices.ContainsFunc(ix.Columns, func(p schema.IndexColumn) bool { return isChanged(p.Offset) }) {
 			m.Rebuild, names = append(m.Rebuild, ix), append(names, sqlquote.Identifier(ix.Name))
-			m.Copies = m.Copies || slices.Contains(draft.Arrays, ix) // only a copy builds a multi-valued index
+			m.Copies = m.Copies || ix.Clustered || slices.Contains(draft.Arrays, ix) // only a copy builds a multi-valued index
+		}
+	}
+	for _, ix := range draft.Fulltext { // or one of these
+		if slices.ContainsFunc(ix.Columns, isChanged) {
+			m.Copies, names = true, append(names, sqlquote.Identifier(ix.Name))
 		}
 	}
 	switch {

@@ -31,6 +31,7 @@ var table = []migration{
 	{plan: assignPartitionIDs},
 	{plan: rebuildOutdated},
 	{plan: adoptCurrentRules, needs: feature.CurrentRules},
+	{plan: adoptCurrentCollation, needs: feature.CurrentRules},
 	{plan: compareRows, comparesRows: true},
 }
 

@@ -3,6 +3,7 @@ package dml
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
@@ -59,4 +60,33 @@ func (c *cascade) matching(ctx context.Context, ref *reference, row []datum.Datu
 		}
 	}
 	return out, nil
+}
+
+// checkParentsStay fails for a row that has a parent only under the superseded rules. Rows without any parent pass.
+func (k *foreignKeys) checkParentsStay(ctx context.Context, rows [][]datum.Datum) error {
+	for _, ref := range k.parents {
+		if ref.twofold == nil { // the prefetch has opened it, unless all rows have a NULL
+			continue
+		}
+		for _, row := range k.rowsWithChangedKey(ref, rows, nil) {
+			prefix, err := ref.prefix(row)
+			if err != nil {
+				return err
+			}
+			parents, err := k.c.cache.scan(ctx, prefix)
+			if err != nil {
+				return err
+			}
+			staying, err := k.c.matching(ctx, ref, row, parents)
+			if err != nil {
+				return err
+			}
+			if len(staying) == 0 && len(parents) > 0 {
+				col := ref.from[ref.twofold[0]]
+				return fmt.Errorf("the row with '%s' would lose its parent (%s)",
+					appendEntryText(nil, row[col], k.tg.fields[col].ft), describeForeignKey(k.tg.table, ref.ForeignKey))
+			}
+		}
+	}
+	return nil
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // CheckForeignKeys checks that all existing rows of t satisfy the foreign keys that are being added to it. The caller must hold the
-// metadata locks of t and the parents.
+// metadata locks of t and the parents. Without schema.ChecksForeignKeys, it needs none, and only checkParentsStay applies.
 func CheckForeignKeys(ctx context.Context, env *Env, t *schema.Table, keys []*schema.ForeignKey, parents []*schema.Table) error {
 	checked := *t
 	checked.ForeignKeys, checked.ReferencedBy = keys, nil
@@ -73,6 +73,9 @@ func (tg *target) readRecord(key, val []byte) ([]datum.Datum, error) {
 func (tg *target) checkRows(ctx context.Context, rows [][]datum.Datum) error {
 	if err := tg.prefetchReferences(ctx, nil, rows); err != nil {
 		return err
+	}
+	if !schema.ChecksForeignKeys(ctx) {
+		return tg.keys.checkParentsStay(ctx, rows)
 	}
 	for _, r := range rows {
 		for i := clustered; i < len(tg.indexes); i++ {

@@ -27,7 +27,7 @@ func (c *Catalog) AlterTemporary(ctx context.Context, stmt *ast.AlterTableStmt) 
 	if err != nil {
 		return nil, err
 	}
-	a, err := schema.Alter(ctx, old, stmt.Specs, c.opts.TypeExpr)
+	a, err := schema.Alter(c.withRules(ctx), old, stmt.Specs, c.opts.TypeExpr)
 	if err != nil {
 		return nil, err
 	}

@@ -34,6 +34,11 @@ func (c *Catalog) Migrate(ctx context.Context, old *schema.Table, m *Migration) 
 	if invariants.Enabled && (m.Table == old || m.Table.ID != old.ID) {
 		invariants.Failf("the migration of table %d is not a draft of it", old.ID)
 	}
+	if old.HasSupersededCollation() && !m.Table.HasSupersededCollation() {
+		if err := c.checkSupersededKeys(ctx, old); err != nil {
+			return err
+		}
+	}
 	held, err := c.excludeIdle(WithLockWait(ctx, 0, migrationLockWait), old.ID)
 	if err != nil {
 		return err

@@ -39,6 +39,7 @@ func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf 
 	if a.Table.MigrationError = ""; !old.DependsOnRules() {
 		a.Table.Rules, a.Table.Unchecked = rulesOf(ctx), false
 	}
+	a.supersedes = rulesOf(ctx) < CurrentRules || old.HasSupersededCollation()
 	a.restoreKeys()
 	followsRenames := ctx.Value(followsRenamesKey{}) != nil
 	for _, step := range []func() error{

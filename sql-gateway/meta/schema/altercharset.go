@@ -78,7 +78,7 @@ func (a *Alteration) convertCharset(spec *ast.AlterTableSpec) error {
 		}
 		from := a.charsetBefore(col)
 		wider := from != "" && maxCharBytes(to) > maxCharBytes(from)
-		ft.Charset, ft.Collate = to, id
+		ft.Charset, ft.Collate = to, a.ownCollation(id)
 		switch set := charset.Find(ft.Charset); {
 		case set != nil && !set.Has([]byte(col.Default)):
 			err = NewError(mysql.ErrInvalidDefault, col.Name)

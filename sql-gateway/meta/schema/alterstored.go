@@ -99,7 +99,7 @@ func (t *Table) columnsIn(text string) (columns []*Column) {
 func ReadsDifferently(was, c *Column) bool {
 	from, to := was.Type, c.Type
 	zerofill := mysql.HasZerofillFlag(uint(from.Flag))
-	return HasCollation(to) && from.Collate != to.Collate || zerofill != mysql.HasZerofillFlag(uint(to.Flag)) ||
+	return HasCollation(to) && CollationName(from) != CollationName(to) || zerofill != mysql.HasZerofillFlag(uint(to.Flag)) ||
 		(zerofill || from.Tp == column.TypeBit) && from.Flen != to.Flen
 }
 

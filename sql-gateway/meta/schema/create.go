@@ -33,6 +33,8 @@ type tableBuilder struct {
 	session  Session
 	Warnings []Warning
 	ttl      ttlOptions
+	// supersedes is set if new columns of utf8mb4_0900_ai_ci get the superseded collation.
+	supersedes bool
 }
 
 // BuildTable makes the table that stmt describes, without an id.
@@ -44,7 +46,7 @@ func BuildTable(ctx context.Context, db *Database, stmt *ast.CreateTableStmt, ty
 	if err := checkName(b.Table.Name); err != nil {
 		return nil, nil, err
 	}
-	b.Table.Rules = rulesOf(ctx)
+	b.Table.Rules, b.supersedes = rulesOf(ctx), rulesOf(ctx) < CurrentRules
 	b.Table.Charset, b.Table.Collate, b.Table.Placement = db.Charset, db.Collate, db.Placement
 	if err := b.options(stmt.Options); err != nil {
 		return nil, nil, err
@@ -177,6 +179,7 @@ func (b *tableBuilder) column(def *ast.ColumnDef) (*Column, error) {
 	if err != nil {
 		return nil, err
 	}
+	typ.Collate = b.ownCollation(typ.Collate)
 	col := &Column{Name: name, Type: typ}
 	return col, b.columnOptions(col, def.Options)
 }

@@ -162,7 +162,8 @@ type plainColumn Column
 
 // MarshalJSON implements json.Marshaler.
 func (c *Column) MarshalJSON() ([]byte, error) {
-	r := columnRecord{plainColumn: (*plainColumn)(c)}
+	r := columnRecord{plainColumn: new(plainColumn(*c))}
+	r.Type = storedType(c.Type)
 	if !utf8.ValidString(c.Default) {
 		r.DefaultBytes = []byte(c.Default)
 	}
@@ -175,7 +176,7 @@ func (c *Column) UnmarshalJSON(b []byte) error {
 	if err := json.Unmarshal(b, &r); err != nil {
 		return err
 	}
-	if r.DefaultBytes != nil {
+	if c.Type = storedType(c.Type); r.DefaultBytes != nil {
 		c.Default = string(r.DefaultBytes)
 	}
 	return nil

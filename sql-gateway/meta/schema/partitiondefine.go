@@ -364,7 +364,11 @@ func (t *Table) checkPartitions() error {
 	if err := t.checkPartitionDomain(); err != nil {
 		return err
 	}
-	k := t.compilePartitions()
+	return t.compilePartitions().checkOrder()
+}
+
+// checkOrder checks that RANGE bounds increase, and that LIST values are distinct.
+func (k *partitionKeys) checkOrder() error {
 	if k.err != nil {
 		return NewError(mysql.ErrWrongTypeColumnValue)
 	}

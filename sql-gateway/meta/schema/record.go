@@ -20,7 +20,7 @@ type property struct {
 
 // properties lists those above feature.Floor. When the floor reaches one, its name moves to formerProperties.
 var properties = []property{
-	{feature.CurrentRules, func(t *Table) bool { return t.Rules > FrozenRules && t.DependsOnRules() }},
+	{feature.CurrentRules, func(t *Table) bool { return t.Rules > FrozenRules && t.DependsOnRules() || t.hasCurrentCollation() }},
 }
 
 // formerProperties are the names that records of earlier releases have.

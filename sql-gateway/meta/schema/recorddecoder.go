@@ -43,9 +43,10 @@ func decodeCanonical(b []byte) *Table {
 
 // decoderOf returns the decoder for a type, which must not be recursive.
 func decoderOf(t reflect.Type) valueDecoder {
-	// Column.UnmarshalJSON only adds a field, which is declined like other unknown ones.
-	if p := reflect.PointerTo(t); t != reflect.TypeFor[Column]() &&
-		(p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]())) {
+	if t == reflect.TypeFor[Column]() {
+		return columnDecoder()
+	}
+	if p := reflect.PointerTo(t); p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) {
 		return decline
 	}
 	switch t.Kind() {
@@ -71,6 +72,17 @@ func decoderOf(t reflect.Type) valueDecoder {
 		return structDecoder(t)
 	default:
 		return decline
+	}
+}
+
+// columnDecoder mirrors Column.UnmarshalJSON. It declines the field that this adds, like other unknown ones.
+func columnDecoder() valueDecoder {
+	fields := structDecoder(reflect.TypeFor[Column]())
+	return func(b []byte, v reflect.Value) ([]byte, bool) {
+		rest, ok := fields(b, v)
+		c, _ := reflect.TypeAssert[*Column](v.Addr())
+		c.Type = storedType(c.Type)
+		return rest, ok
 	}
 }
 

@@ -244,6 +244,8 @@ func (b *tableBuilder) exprKey(node ast.ExprNode, index string, part int) (*Colu
 	if col.Type, err = b.typeOf(b.Table, text, b.session.Collation); err != nil {
 		return nil, err
 	}
+	col.Type = new(*col.Type)
+	col.Type.Collate = b.ownCollation(col.Type.Collate)
 	if cast := arrayCast(node); cast != nil {
 		col.Elements, err = elementType(cast)
 	} else {

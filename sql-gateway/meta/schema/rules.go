@@ -54,7 +54,8 @@ func (t *Table) HasOutdatedValues(c *Column) bool {
 
 // mayNeedMigration is true for every table that a migration would change.
 func (t *Table) mayNeedMigration() bool {
-	return t.Rules < CurrentRules && t.DependsOnRules() || t.Unchecked || t.LacksPartitionIDs() || t.MigrationError != ""
+	return t.Rules < CurrentRules && t.DependsOnRules() || t.Unchecked || t.LacksPartitionIDs() ||
+		t.HasSupersededCollation() || t.MigrationError != ""
 }
 
 type rulesKey struct{}
@@ -89,7 +90,8 @@ func (c *Column) MarkOutdated(outdated bool) {
 
 // checkSameRules refuses to exchange rows between two tables with the same columns, unless both compute the same values.
 func checkSameRules(t, other *Table) error {
-	if t.Computes() && other.Computes() && (t.Rules != other.Rules || t.HasOutdatedRules() || t.Unchecked || other.Unchecked) {
+	if t.HasSupersededCollation() != other.HasSupersededCollation() ||
+		t.Computes() && other.Computes() && (t.Rules != other.Rules || t.HasOutdatedRules() || t.Unchecked || other.Unchecked) {
 		return NotSupported("EXCHANGE PARTITION while one of the tables awaits a migration: see scree ctl upgrade")
 	}
 	return nil
