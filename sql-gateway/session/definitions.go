@@ -88,7 +88,7 @@ func (t tables) definitionInSnapshot(def *schema.Table) (*schema.Table, error) {
 		return nil, errDefinitionChanged()
 	}
 	e.definitions.outdated = true
-	if slices.Equal(old.PhysicalIDs(), def.PhysicalIDs()) {
+	if hasSameKeys(old, def) {
 		same := def.WithIndexesOf(old)
 		same.SchemaTS = old.SchemaTS
 		return same, nil
@@ -115,13 +115,18 @@ func (r readSession) SnapshotDefinition(def *schema.Table, index *schema.Index) 
 	switch {
 	case old != nil && ts >= stored.SchemaTS:
 		return def, nil
-	case old == nil || def.Inverted || !slices.Equal(old.PhysicalIDs(), stored.PhysicalIDs()),
+	case old == nil || def.Inverted || !hasSameKeys(old, stored),
 		index != nil && !slices.ContainsFunc(old.Keys(), func(ix *schema.Index) bool { return ix.ID == index.ID }):
 		return nil, errDefinitionChanged()
 	}
 	same := def.WithIndexesOf(old)
 	same.SchemaTS = old.SchemaTS
 	return same, nil
+}
+
+// hasSameKeys reports whether def can read the rows that old has written, and the entries of the indexes that both have.
+func hasSameKeys(old, def *schema.Table) bool {
+	return slices.Equal(old.PhysicalIDs(), def.PhysicalIDs()) && old.HasSupersededCollation() == def.HasSupersededCollation()
 }
 
 // formerDefinition returns the table of the past schema from which def was derived by ALTER TABLE or RENAME TABLE. It returns nil

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"runtime"
 	"testing"
 	"time"
 
@@ -13,12 +14,6 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/tests/lib/sqltest"
 )
-
-func startCollating(t *testing.T) *migrating {
-	m := startMigrating(t)
-	m.exec("ALTER DATABASE test COLLATE utf8mb4_0900_ai_ci", "SET NAMES utf8mb4 COLLATE utf8mb4_0900_ai_ci")
-	return m
-}
 
 // createSuperseded creates a table whose utf8mb4_0900_ai_ci has the rules of release 0.8.0.
 func (m *migrating) createSuperseded(name, definition string) {
@@ -37,17 +32,20 @@ func (m *migrating) retry() []string {
 	return m.migrate()
 }
 
-// Tables with the keys of 0.8.0 find all their rows before, during and after the migration, and look like any other. Afterwards they
-// compare as MySQL does.
+// Tables with the keys of 0.8.0 find all their rows before, during and after the migration, and look like any other. Afterwards
+// they compare as MySQL does.
 func TestMigrationOfCollation(t *testing.T) {
-	m := startCollating(t)
-	m.createSuperseded("indexed", "(id INT PRIMARY KEY, w VARCHAR(20), is_cella INT AS (w = 'cella'), UNIQUE KEY k (w), KEY e (is_cella))")
-	m.createSuperseded("clustered", "(w VARCHAR(20) PRIMARY KEY CLUSTERED, id INT, kept INT AS (w = 'cella') STORED, KEY (id))")
+	m := startMigrating(t)
+	m.createSuperseded("indexed",
+		"(id INT PRIMARY KEY, w VARCHAR(20), is_cella INT AS (w = 'cella'), UNIQUE KEY k (w), KEY e (is_cella))")
+	m.createSuperseded("clustered",
+		"(w VARCHAR(20) PRIMARY KEY CLUSTERED, id INT, kept INT AS (w = 'cella') STORED, KEY (id))")
 	m.createSuperseded("hashed", "(id INT, w VARCHAR(20)) PARTITION BY KEY (w) PARTITIONS 7")
 	m.createSuperseded("searched", "(id INT PRIMARY KEY, w VARCHAR(20), FULLTEXT KEY (w))")
 	m.createSuperseded("plain", "(id INT PRIMARY KEY, w VARCHAR(20))")
 	m.exec("CREATE TABLE fresh (id INT PRIMARY KEY, w VARCHAR(20), KEY (w))",
-		"CREATE MATERIALIZED VIEW counts AS SELECT w, COUNT(*) n FROM plain GROUP BY w", "SET cte_max_recursion_depth = 5000")
+		"CREATE MATERIALIZED VIEW counts AS SELECT w, COUNT(*) n FROM plain GROUP BY w",
+		"SET cte_max_recursion_depth = 5000")
 	tables := []string{"indexed", "clustered", "hashed", "searched", "plain"}
 	for _, name := range append(tables, "fresh") {
 		m.exec("INSERT INTO "+name+" (id, w) VALUES (-1, 'cel·la'), (-2, 'เกมส'), (-3, 'ขายด')",
@@ -82,8 +80,11 @@ func TestMigrationOfCollation(t *testing.T) {
 	}
 	const action = "compare utf8mb4_0900_ai_ci as MySQL does"
 	require.Equal(t, map[string]string{
-		"plain": action, "indexed": action + ", and rebuild `k`, `e`", "clustered": action + ", and copy the rows, to rebuild `PRIMARY`",
-		"hashed": action + ", and copy the rows, to move each into its partition", "searched": action + ", and copy the rows, to rebuild `w`",
+		"plain":     action,
+		"indexed":   action + ", and rebuild `k`, `e`",
+		"clustered": action + ", and copy the rows, to rebuild `PRIMARY` if a key changes",
+		"hashed":    action + ", and copy the rows, to move each into its partition",
+		"searched":  action + ", and copy the rows, to rebuild `w` if a key changes",
 	}, actions)
 
 	definition, done := m.rows("SHOW CREATE TABLE indexed"), make(chan struct{})
@@ -118,13 +119,44 @@ func TestMigrationOfCollation(t *testing.T) {
 	require.Equal(t, "-5, -1", m.rows("SELECT id FROM clustered WHERE w IN ('cella', 'cel·la') ORDER BY id"))
 }
 
+// Keys without contractions stay where they are. A single other row, even one that comes while the table is read, has them rebuilt.
+func TestMigrationOfCollationKeepsEqualKeys(t *testing.T) {
+	m := startMigrating(t)
+	m.exec("SET cte_max_recursion_depth = 20000")
+	for _, name := range []string{"same", "last", "late"} {
+		m.createSuperseded(name, "(id VARCHAR(20) PRIMARY KEY, w VARCHAR(20), note VARCHAR(20), KEY k (w))")
+		m.exec("INSERT INTO " + name + " WITH RECURSIVE r (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r WHERE i < 9000) " +
+			"SELECT i, IF(i % 9, CONCAT('Été ', i), NULL), 'เก' FROM r")
+	}
+	m.exec("INSERT INTO last VALUES ('z', 'เก', NULL)")
+	m.exec("INSERT INTO same VALUES ('gone', 'เก', NULL)")
+	same, earlier := m.table("same"), sqltest.Connect(t, m.DB, "START TRANSACTION WITH CONSISTENT SNAPSHOT")
+	m.exec("DELETE FROM same WHERE id = 'gone'")
+	var writer errgroup.Group
+	writer.Go(func() error {
+		for m.table("late").JobID == 0 && m.table("late").HasSupersededCollation() {
+			runtime.Gosched()
+		}
+		return sqltest.Try(m.DB, "INSERT INTO late VALUES ('0', 'เก', NULL)")
+	})
+	require.Empty(t, m.migrate())
+	require.NoError(t, writer.Wait())
+	require.Equal(t, same.ID, m.table("same").ID)
+	require.Equal(t, same.Indexes, m.table("same").Indexes)
+	require.Equal(t, "gone", sqltest.Value[string](t, earlier, "SELECT id FROM same FORCE INDEX (k) WHERE w = 'เก'"))
+	require.Equal(t, "z", m.rows("SELECT id FROM last FORCE INDEX (k) WHERE w = 'เก'"))
+	require.Equal(t, "0", m.rows("SELECT id FROM late FORCE INDEX (k) WHERE w = 'เก'"))
+	m.exec("ADMIN CHECK TABLE same, last, late")
+}
+
 // A table whose keys or partitions are invalid under MySQL's rules keeps its rows and its rules, and is reported.
 func TestMigrationOfCollationReportsConflicts(t *testing.T) {
-	m := startCollating(t)
+	m := startMigrating(t)
 	m.createSuperseded("clustered", "(w VARCHAR(20) PRIMARY KEY CLUSTERED, id INT)")
 	m.createSuperseded("indexed", "(w VARCHAR(20) UNIQUE, id INT PRIMARY KEY)")
 	m.createSuperseded("ranged", "(w VARCHAR(20))")
-	m.exec("ALTER TABLE ranged PARTITION BY RANGE COLUMNS (w) (PARTITION a VALUES LESS THAN ('เก'), PARTITION b VALUES LESS THAN ('ข'))")
+	m.exec("ALTER TABLE ranged PARTITION BY RANGE COLUMNS (w) " +
+		"(PARTITION a VALUES LESS THAN ('เก'), PARTITION b VALUES LESS THAN ('ข'))")
 	for _, name := range []string{"clustered", "indexed"} {
 		m.exec("INSERT INTO " + name + " VALUES ('и', 1), ('и\u0306', 2)")
 	}
@@ -145,14 +177,15 @@ func TestMigrationOfCollationReportsConflicts(t *testing.T) {
 
 // A foreign key holds while only one of its tables has been migrated, and none is while a child would lose its parent.
 func TestMigrationOfCollationKeepsForeignKeys(t *testing.T) {
-	m := startCollating(t)
+	m := startMigrating(t)
 	const (
 		parent = "(w VARCHAR(20) PRIMARY KEY)"
 		child  = "(id INT PRIMARY KEY, w VARCHAR(20), FOREIGN KEY (w) REFERENCES %s (w) ON DELETE CASCADE ON UPDATE CASCADE)"
 	)
 	m.exec("CREATE TABLE new_parent " + parent)
 	m.createSuperseded("old_child", fmt.Sprintf(child, "new_parent"))
-	m.exec("INSERT INTO new_parent VALUES ('cella'), ('cel·la'), ('เก')", "INSERT INTO old_child VALUES (1, 'Cella'), (2, 'cel·la'), (3, 'เก')",
+	m.exec("INSERT INTO new_parent VALUES ('cella'), ('cel·la'), ('เก')",
+		"INSERT INTO old_child VALUES (1, 'Cella'), (2, 'cel·la'), (3, 'เก')",
 		"DELETE FROM new_parent WHERE w = 'cella'", "UPDATE new_parent SET w = 'ไก' WHERE w = 'เก'")
 	require.Equal(t, "2 cel·la, 3 ไก", m.rows("SELECT * FROM old_child ORDER BY id"))
 

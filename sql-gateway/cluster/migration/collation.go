@@ -26,6 +26,23 @@ func adoptCurrentCollation(_ *schema.Snapshot, t *schema.Table) (*catalog.Migrat
 	if err := m.Table.AdoptCurrentCollation(); err != nil {
 		return nil, fmt.Errorf("with MySQL's utf8mb4_0900_ai_ci: %w", err)
 	}
+	if m.Compared = comparedColumns(t, c); m.Compared != nil {
+		m.Action += " if a key changes"
+	}
 	m.Action = strings.TrimSuffix("compare utf8mb4_0900_ai_ci as MySQL does, and "+m.Action, ", and ")
 	return m, nil
+}
+
+// comparedColumns returns the columns whose values decide whether any key of t changes, or nil if they do not decide it alone.
+// In most tables, no text has a contraction.
+func comparedColumns(t *schema.Table, c changes) (offsets []int) {
+	for i, col := range t.Columns {
+		switch isStored := t.IsIndexed(i) || slices.Contains(t.PartitionColumns(), i); {
+		case c.partition, isStored && c.columns[i] && col.IsVirtual():
+			return nil
+		case isStored && c.keys[i]:
+			offsets = append(offsets, i)
+		}
+	}
+	return offsets
 }

@@ -38,7 +38,8 @@ type conversion struct {
 
 // needsSession reports whether only the gateway can convert the job's rows.
 func (c *Copier) needsSession() bool {
-	return c.rows.assignsNumbers() || c.rows.computesDefaults || c.rows.volatile
+	return c.rows.assignsNumbers() || c.rows.computesDefaults || c.rows.volatile ||
+		c.rows.compared != nil // a store would not return catalog.ErrKeysChange as such
 }
 
 func (c *Copier) conversion() *conversion {

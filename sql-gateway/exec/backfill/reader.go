@@ -79,7 +79,8 @@ func (b *batchReader) finishBatch() ([]storedRow, error) {
 
 // needs reports whether a column of the old table contributes to the keys that are written.
 func (c *rowCopier) needs(offset int) bool {
-	if c.rewrites || c.new.HasExpressions || c.new.HasPostings || c.new.HasPartitions || slices.Contains(c.old.HandleColumns, offset) {
+	if c.rewrites || c.new.HasExpressions || c.new.HasPostings || c.new.HasPartitions ||
+		slices.Contains(c.old.HandleColumns, offset) || slices.Contains(c.compared, offset) {
 		return true
 	}
 	return slices.ContainsFunc(c.new.Indexes, func(ix *schema.Index) bool {

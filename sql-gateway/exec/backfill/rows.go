@@ -35,6 +35,7 @@ type rowCopier struct {
 	volatile, volatileKeys bool
 	// computesDefaults is set if a new column has an expression default, which may read the session's state.
 	computesDefaults bool
+	compared         []int // see catalog.Job.Compared
 }
 
 // copiedColumn describes the source of a column's values.
@@ -57,6 +58,7 @@ type storedRow struct {
 func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier, error) {
 	c := &rowCopier{rewrites: job.WritesRows(), conv: convert.New(env.Plan.Expr, env.Plan.Vars, env.Strict), zone: env.Location()}
 	c.conv.Row, c.truncatesFractions, c.roundsLikeMySQL = 0, job.Settings.TruncatesFractions, job.Settings.RoundsLikeMySQL
+	c.compared = job.Compared
 	utc := env.InZone(time.UTC)
 	var err error
 	if c.old, err = dml.OpenTable(utc, old); err != nil {
@@ -163,6 +165,9 @@ func (c *rowCopier) needsNumber(r storedRow) (needs bool, existing int64) {
 
 // convert converts rows to the columns of the new table. The result is valid until the next call.
 func (c *rowCopier) convert(rows []storedRow) ([][]datum.Datum, error) {
+	if err := c.compareKeys(rows); err != nil {
+		return nil, err
+	}
 	out := make([][]datum.Datum, len(rows))
 	slab := slices.Grow(c.slab[:0], len(rows)*len(c.columns))[:len(rows)*len(c.columns)]
 	c.slab = slab

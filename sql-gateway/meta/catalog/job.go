@@ -59,6 +59,8 @@ type Job struct {
 	Rename   *Name   `json:"rename,omitempty"`
 	// Scope are the ids of the tables that the job locks exclusively when it publishes the new definition.
 	Scope []int64 `json:"scope"`
+	// Compared are the offsets of columns whose keys must be the same in the old and the new collation; see ErrKeysChange.
+	Compared []int `json:"compared,omitempty"`
 	// CheckKeys are the names of the new foreign keys that existing rows must satisfy.
 	CheckKeys []string `json:"check_keys,omitempty"`
 	Settings  Settings `json:"settings"`

@@ -1,7 +1,9 @@
 package catalog
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"time"
@@ -20,7 +22,13 @@ type Migration struct {
 	// Copies is set if all rows and index entries are written again. Otherwise, Rebuild has the indexes of Table to build again.
 	Copies  bool
 	Rebuild []*schema.Index
+	// Compared, if not nil, has the offsets of the only columns whose keys may change, because they leave the superseded collation.
+	// The rows are then read first, and nothing is written if all keys stay.
+	Compared []int
 }
+
+// ErrKeysChange ends a job with Job.Compared.
+var ErrKeysChange = errors.New("the keys of a row change, so a further job writes them again")
 
 // migrationLockWait bounds the first wait for the table, so that an open transaction does not hold up the migrations of other tables.
 const migrationLockWait = 5 * time.Second
@@ -39,6 +47,29 @@ func (c *Catalog) Migrate(ctx context.Context, old *schema.Table, m *Migration) 
 			return err
 		}
 	}
+	if m.Compared != nil {
+		err := c.migrate(ctx, old, &Migration{Action: m.Action, Table: m.Table.Clone()}, m.Compared)
+		if !errors.Is(err, ErrKeysChange) {
+			return err
+		}
+		// The rollback has published the definition again.
+		now := c.Current().ByID(old.ID)
+		if now == nil || !sameRecord(old, now) {
+			return ErrTableChanged
+		}
+		old = now
+	}
+	return c.migrate(ctx, old, m, nil)
+}
+
+func sameRecord(a, b *schema.Table) bool {
+	x, errA := json.Marshal(a)
+	y, errB := json.Marshal(b)
+	return errA == nil && errB == nil && bytes.Equal(x, y)
+}
+
+// migrate is one attempt of Migrate. compared is that of its job.
+func (c *Catalog) migrate(ctx context.Context, old *schema.Table, m *Migration, compared []int) error {
 	held, err := c.excludeIdle(WithLockWait(ctx, 0, migrationLockWait), old.ID)
 	if err != nil {
 		return err
@@ -50,7 +81,7 @@ func (c *Catalog) Migrate(ctx context.Context, old *schema.Table, m *Migration) 
 	a := new(schema.Alteration)
 	a.Table = m.Table
 	a.Table.MigrationError = ""
-	if !m.Copies && len(m.Rebuild) == 0 {
+	if !m.Copies && len(m.Rebuild) == 0 && compared == nil {
 		return c.publish(ctx, held, old, a)
 	}
 	if !m.Copies {
@@ -62,7 +93,7 @@ func (c *Catalog) Migrate(ctx context.Context, old *schema.Table, m *Migration) 
 	}
 	job := jobOf(ctx, a, old, m.Copies)
 	job.Physical = slices.Compact(job.Physical) // see Table.LacksPartitionIDs
-	job.Scope, job.Query = held.request.ids, "migration: "+m.Action
+	job.Scope, job.Query, job.Compared = held.request.ids, "migration: "+m.Action, compared
 	job.Settings = Settings{TimeZone: "UTC", Now: c.opts.Now().UnixMicro(), SkipsChecks: true}
 	_, err = c.rebuild(ctx, held, job) // no value is converted, so the warnings are those that reading the rows gives too
 	return err

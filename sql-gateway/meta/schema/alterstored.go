@@ -51,8 +51,8 @@ func (a *Alteration) Rewrites(old *Table) (bool, error) {
 		}
 		was := old.Columns[i]
 		if !sameEncoding(was, col) || !sameGeneration(old, was, a.Table, col) ||
-			was.Type.Collate != col.Type.Collate && old.isIndexed(i) && isText(col.Type) ||
-			col.Generated != nil && (col.Generated.InRow || old.isIndexed(i)) && a.changesInputs(old, col) {
+			was.Type.Collate != col.Type.Collate && old.IsIndexed(i) && isText(col.Type) ||
+			col.Generated != nil && (col.Generated.InRow || old.IsIndexed(i)) && a.changesInputs(old, col) {
 			return true, nil
 		}
 	}
@@ -132,7 +132,8 @@ func (t *Table) handleIDs() []int64 {
 	return ids
 }
 
-func (t *Table) isIndexed(offset int) bool {
+// IsIndexed reports whether an index of any kind stores keys of the column at offset.
+func (t *Table) IsIndexed(offset int) bool {
 	return t.IsKeyPart(offset) ||
 		slices.ContainsFunc(t.Fulltext, func(ix *FulltextIndex) bool { return slices.Contains(ix.Columns, offset) })
 }

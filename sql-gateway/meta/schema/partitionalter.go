@@ -336,7 +336,8 @@ func sameColumns(t, other *Table) bool {
 	return slices.EqualFunc(t.Columns, other.Columns, func(a, b *Column) bool {
 		return a.Name == b.Name && a.Type.Tp == b.Type.Tp && a.Type.Flag == b.Type.Flag &&
 			a.Type.Flen == b.Type.Flen && a.Type.Decimal == b.Type.Decimal &&
-			CollationName(a.Type) == CollationName(b.Type) && slices.Equal(a.Type.Elems, b.Type.Elems) && a.Generated.equal(b.Generated)
+			CollationName(a.Type) == CollationName(b.Type) &&
+			slices.Equal(a.Type.Elems, b.Type.Elems) && a.Generated.equal(b.Generated)
 	})
 }
 

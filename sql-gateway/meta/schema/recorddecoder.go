@@ -46,7 +46,8 @@ func decoderOf(t reflect.Type) valueDecoder {
 	if t == reflect.TypeFor[Column]() {
 		return columnDecoder()
 	}
-	if p := reflect.PointerTo(t); p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) {
+	p := reflect.PointerTo(t)
+	if p.Implements(reflect.TypeFor[json.Unmarshaler]()) || p.Implements(reflect.TypeFor[encoding.TextUnmarshaler]()) {
 		return decline
 	}
 	switch t.Kind() {
