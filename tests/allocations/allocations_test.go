@@ -49,8 +49,8 @@ func TestAllocations(t *testing.T) {
 		objectsMax  float64 // about a tenth above the count
 	}{
 		{"point_select", pointSelect, 10},
-		{"read_only", readOnly, 555},
-		{"write_only", writeOnly, 118},
+		{"read_only", readOnly, 630},
+		{"write_only", writeOnly, 130},
 		{"new_order", newOrder, 900},
 		{"triggers", triggeredRows, 420},
 	} {

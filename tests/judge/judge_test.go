@@ -130,7 +130,7 @@ func TestModes(t *testing.T) {
 	setup(ctx, t, ours, corner.NewTable().Statements())
 	for query, want := range map[string]string{pushed: "cop[scree]", plain: "root"} {
 		task := ""
-		for scan := range sqltest.Each(t, ours.conn, "EXPLAIN "+fmt.Sprintf(query, "HEX(c_bi)")) {
+		for scan := range sqltest.Each(t, ours.conn, "EXPLAIN FORMAT=ROW "+fmt.Sprintf(query, "HEX(c_bi)")) {
 			var id, est, where, object, info string
 			scan(&id, &est, &where, &object, &info)
 			if strings.Contains(info, "hex(") {

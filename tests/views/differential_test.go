@@ -66,7 +66,7 @@ func (r *trial) difference(s *session, view int) string {
 		if strings.Contains(text, "'-05:00'") {
 			got = r.inViewsZone(types, got)
 		}
-		if err != nil || !slices.Equal(got, want) || !slices.Equal(types, wantTypes) {
+		if err != nil || !slices.Equal(got, want) || !slices.EqualFunc(types, wantTypes, sameType) {
 			return fmt.Sprintf("%s\nv%d: SELECT%s\nerror %v\ngot  %q %q\nwant %q %q", text, view, query, err, types, got, wantTypes, want)
 		}
 	}
@@ -78,6 +78,11 @@ func (r *trial) difference(s *session, view int) string {
 		return fmt.Sprintf("v%d%s: SELECT%s\nerror %v\ngot  %q\nwant %q", view, where, query, err, got, want)
 	}
 	return ""
+}
+
+// sameType compares the types of two results. As in MySQL, a TEMPTABLE view reports computed text of any size as TEXT.
+func sameType(got, want string) bool {
+	return got == want || "LONG"+got == want || "MEDIUM"+got == want
 }
 
 // inViewsZone converts the TIMESTAMPs of rows that were read in the zone -05:00 to the zone of the views, and sorts the rows again.

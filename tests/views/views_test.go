@@ -239,12 +239,13 @@ func lockingReads(t *testing.T, f *fixture) {
 	const free = "SELECT id FROM t ORDER BY id FOR UPDATE SKIP LOCKED"
 	all := other.rows(free)
 	require.Equal(t, []string{"1", "2", "3"}, all)
-	s.exec("BEGIN")
+	const rowsOnly = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED" // which keeps no ranges
+	s.exec(rowsOnly, "BEGIN")
 	s.expect("SELECT id FROM plain WHERE id = 1 FOR UPDATE", "1")
 	other.expect(free, "2", "3")
 	s.expect("SELECT total FROM v WHERE g = 2 FOR UPDATE", "5")
 	other.expect(free, "2")
-	s.exec("ROLLBACK", "SET time_zone = '+09:00'", "BEGIN")
+	s.exec("ROLLBACK", "SET time_zone = '+09:00'", rowsOnly, "BEGIN")
 	s.expect("SELECT total FROM v WHERE g = 2 FOR UPDATE", "5") // with other settings, the view is evaluated as a whole
 	other.expect(free)
 	s.exec("ROLLBACK")
