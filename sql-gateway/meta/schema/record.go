@@ -11,8 +11,8 @@ import (
 	"github.com/scree-db/scree/internal/invariants"
 )
 
-// property is a table feature that the last release lacks. That release would drop it in its next change of the table, or write rows
-// that violate it.
+// property is a table feature that the last release lacks. That release would drop it in its next change of the table, or write
+// rows that violate it.
 type property struct {
 	feature feature.Feature // its name is stored
 	has     func(*Table) bool
@@ -25,10 +25,10 @@ var properties = []property{
 
 // formerProperties are the names that records of earlier releases have.
 var formerProperties = []string{
-	"DDL jobs", "CHECK OPTION of views", "foreign keys", "partitions", "FULLTEXT indexes", "generated columns", "expressions as defaults",
-	"CHECK constraints", "LINEAR partitions", "triggers", "AUTO_RANDOM", "TTL", "LOCK TABLES", "DISABLE KEYS", "multi-valued indexes",
-	"users", "later character sets and collations", "binary defaults", "placement policies", "invisible columns",
-	"collations of expressions", "descending indexes", "subpartitions", "VECTOR columns", "materialized views",
+	"DDL jobs", "CHECK OPTION of views", "foreign keys", "partitions", "FULLTEXT indexes", "generated columns",
+	"expressions as defaults", "CHECK constraints", "LINEAR partitions", "triggers", "AUTO_RANDOM", "TTL", "LOCK TABLES",
+	"DISABLE KEYS", "multi-valued indexes", "users", "later character sets and collations", "binary defaults", "placement policies",
+	"invisible columns", "collations of expressions", "descending indexes", "subpartitions", "VECTOR columns", "materialized views",
 	"LEFT JOIN, UNION ALL, COUNT(DISTINCT) and variances in materialized views", "the collations of queries in materialized views",
 	"spatial types", "ST_Union, ST_Equals and the other spatial functions of 0.7.0",
 }
@@ -48,7 +48,7 @@ func (t *Table) Needs() (needs []feature.Feature) {
 type TableRecord struct{ *Table }
 
 type guardedTable struct {
-	// ID is a string here but a number in Table, which tells the two forms apart.
+	// ID is a string here but a number in Table, which distinguishes the two forms.
 	ID    string   `json:"id"`
 	Needs []string `json:"needs"`
 	Table *Table   `json:"table"`
