@@ -22,6 +22,8 @@ func varName(n *ast.VariableExpr) string { return strings.ToLower(n.Name) }
 func (c *clause) userVariable(n *ast.VariableExpr) (*scalar.Expr, error) {
 	name := varName(n)
 	switch {
+	case n.Value != nil && c.where == "on clause": // MySQL runs it for each pair of rows that its join order forms
+		return nil, sqlerr.NotSupported("an assignment to a variable in a join condition")
 	case n.Value != nil:
 		e, err := c.build(n.Value)
 		if err != nil {
