@@ -2,7 +2,6 @@ package jobs
 
 import (
 	"context"
-	"time"
 
 	"github.com/scree-db/scree/sql-gateway/cluster/migration"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
@@ -19,5 +18,7 @@ func NewMigrationRunner(g *session.Gateway) *migration.Runner {
 		})
 		return differing, err
 	}
-	return &migration.Runner{Catalog: g.Catalog, Leads: campaign(g, migrationLock), CompareRows: compareRows, Now: time.Now, Log: g.Log}
+	return &migration.Runner{
+		Catalog: g.Catalog, Leads: campaign(g, migrationLock), CompareRows: compareRows, Now: g.Clock.Now, Log: g.Log,
+	}
 }

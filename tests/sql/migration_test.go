@@ -223,6 +223,23 @@ func TestMigrationFromFrozenRules(t *testing.T) {
 	m.exec("ADMIN CHECK TABLE t")
 }
 
+// Release 0.4.0 gave an index on a JSON_VALUE without a length 20 characters.
+func TestMigrationSizesJSONKeys(t *testing.T) {
+	m := startMigrating(t)
+	m.exec("CREATE TABLE t (j JSON, UNIQUE KEY k ((JSON_VALUE(j, '$.a' RETURNING CHAR(20)))))", `INSERT INTO t VALUES ('{"a": "short"}')`)
+	m.edit("t", func(t *schema.Table) {
+		t.Rules, t.Columns[1].Generated = schema.UnknownRules, &schema.Generated{
+			Expr: "json_value(`j`,'$.a',cast(NULL as char),'null',NULL,'null',NULL)",
+		}
+	})
+	const long = "INSERT INTO t VALUES (JSON_OBJECT('a', REPEAT('x', 21)))"
+	sqltest.RequireCode(t, 1406, sqltest.Try(m.conn, long))
+	require.Empty(t, m.migrate())
+	m.exec(long, "ADMIN CHECK TABLE t")
+	definition := sqltest.Query(t, m.conn, "SHOW CREATE TABLE t").Texts("")[0][1]
+	m.exec("DROP TABLE t", definition, long)
+}
+
 // CREATE TABLE ... SELECT of 0.3.0 stored all partitions of a table under the ID 0. A gateway corrects that by itself.
 func TestMigrationAssignsPartitionIDs(t *testing.T) {
 	parallel(t)

@@ -24,7 +24,7 @@ func rebuildOutdated(_ *schema.Snapshot, t *schema.Table) (*catalog.Migration, e
 	if m.Action == "" {
 		m.Action = "record the version of its expressions"
 	}
-	return m, nil
+	return m, m.Table.SizeJSONKeys()
 }
 
 // adoptCurrentRules gives the expressions of a table the meaning that they have in queries.

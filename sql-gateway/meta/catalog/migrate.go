@@ -13,7 +13,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Migration changes how a table is stored. SHOW CREATE TABLE stays the same, so replicas are not told.
+// Migration changes how a table is stored. Its rows stay the same, so replicas are not told.
 type Migration struct {
 	// Action describes the change for operators, as in "rebuild the index k".
 	Action string
