@@ -57,6 +57,11 @@ func TestUpgrade(t *testing.T) {
 
 			p = start(t, dir, flags...)
 			finalizeRecorded(t, p)
+			if failed := awaitMigrations(t, p); format < 8 {
+				require.Empty(t, failed)
+			} else {
+				require.Equal(t, unmigratable, failed)
+			}
 			db = p.open(t)
 			require.Eventually(t, func() bool { return storeIdent(t, dir).ClusterVersion == feature.Latest() }, patience, tick)
 			var ids string
