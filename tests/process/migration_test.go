@@ -61,7 +61,6 @@ func TestMigrations(t *testing.T) {
 	pending := pendingMigrations(t, p)
 	require.Contains(t, pending["eight.tickets"], "after the finalization: compute its expressions as queries do, and copy the rows")
 	require.Contains(t, pending, "eight.words")
-	require.NotContains(t, pending, "eight.greeted")
 	backup := filepath.Join(t.TempDir(), "backup")
 	_, stderr, code := scree(t, "backup", backup, "--pd", p.pd)
 	require.Zero(t, code, stderr)

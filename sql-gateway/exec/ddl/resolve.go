@@ -47,6 +47,7 @@ func (s *Statement) Resolve() (run func(context.Context) (wire.OK, error), share
 		return do(schema.Session{
 			Lenient: !s.Mode.HasStrictMode(), ZeroDates: !s.Mode.HasStrictMode() || !s.Mode.HasNoZeroDateMode(),
 			Collation: s.Vars.Text("collation_connection"), Zone: s.Now.Location(), StoredExpr: s.storedExpr,
+			Defaults: schema.CollationDefaultsOf(s.Vars.Text),
 		}.In(ctx))
 	}, !r.private, nil
 }

@@ -37,7 +37,7 @@ func Alter(ctx context.Context, old *Table, specs []*ast.AlterTableSpec, typeOf 
 		applied: make(map[*ast.AlterTableSpec]bool), definitions: make(map[int64]*ast.ColumnDef), renamed: make(map[*string]bool),
 	}
 	if a.Table.MigrationError = ""; !old.DependsOnRules() {
-		a.Table.Rules, a.Table.Unchecked = rulesOf(ctx), false
+		a.Table.takeRules(ctx)
 	}
 	a.supersedes = rulesOf(ctx) < CurrentRules || old.HasSupersededCollation()
 	a.restoreKeys()

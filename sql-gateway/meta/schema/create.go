@@ -46,7 +46,8 @@ func BuildTable(ctx context.Context, db *Database, stmt *ast.CreateTableStmt, ty
 	if err := checkName(b.Table.Name); err != nil {
 		return nil, nil, err
 	}
-	b.Table.Rules, b.supersedes = rulesOf(ctx), rulesOf(ctx) < CurrentRules
+	b.Table.takeRules(ctx)
+	b.supersedes = rulesOf(ctx) < CurrentRules
 	b.Table.Charset, b.Table.Collate, b.Table.Placement = db.Charset, db.Collate, db.Placement
 	if err := b.options(stmt.Options); err != nil {
 		return nil, nil, err

@@ -85,6 +85,9 @@ type Table struct {
 	Locks []TableLock `json:"locks,omitempty"`
 	// Rules are those by which the table's expressions are computed.
 	Rules Rules `json:"rules,omitempty"`
+	// Defaults are those with which the expressions are bound. They are zero, which means binary ones, in a table that got its first
+	// expression before CurrentRules. COLLATE clauses carry the meaning of a session with others; see bind.StoredExpr.
+	Defaults CollationDefaults `json:"defaults,omitzero"`
 	// Unchecked is set from a change of Rules until the rows have been compared with the stored generated columns and the checks.
 	Unchecked bool `json:"unchecked,omitempty"`
 	// MigrationError says why the last attempt to migrate the table has failed. ALTER TABLE clears it.

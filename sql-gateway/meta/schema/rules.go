@@ -72,6 +72,14 @@ func rulesOf(ctx context.Context) Rules {
 	return CurrentRules
 }
 
+// takeRules gives a draft without expressions the rules of ctx.
+func (t *Table) takeRules(ctx context.Context) {
+	t.Rules, t.Defaults, t.Unchecked = rulesOf(ctx), CollationDefaults{}, false
+	if t.Rules > FrozenRules {
+		t.Defaults = sessionOf(ctx).Defaults
+	}
+}
+
 // forgetRows marks the draft of a table without rows, which has no outdated data.
 func (t *Table) forgetRows() {
 	t.Rules, t.Unchecked, t.MigrationError = max(t.Rules, oldestRules), false, ""

@@ -14,6 +14,8 @@ type Session struct {
 	ZeroDates bool
 	// Collation is the collation of strings that expressions convert from numbers and dates; "" means the default.
 	Collation string
+	// Defaults are the default collations.
+	Defaults CollationDefaults
 	// Zone is the time zone of TIMESTAMP defaults; nil is UTC.
 	Zone *time.Location
 	// StoredExpr returns the text and the collation to record for a new expression of a table, see Generated.Collation. nil keeps

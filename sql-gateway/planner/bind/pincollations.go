@@ -11,7 +11,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// The text of a table's expression has two readings. Its stored values are computed with the recorded collation, and depend on no
+// The text of a table's expression has two readings. Its stored values are computed with the recorded collations, and depend on no
 // setting. CREATE and ALTER read it as MySQL does, with the default collations of their session. Where a comparison differs between
 // the two, a COLLATE clause carries the meaning from one to the other: into the stored text, and back into SHOW CREATE TABLE.
 
@@ -23,19 +23,22 @@ type reading struct {
 
 // storedReading binds node by the table's rules.
 func storedReading(t *schema.Table, node ast.ExprNode, collation string) (reading, error) {
-	return read(t, node, newBuilder(definitionContext(new(definitionVars))), collation, isFrozen(t))
+	b := newBuilder(definitionContext(new(definitionVars)))
+	b.useRulesOf(t, collation)
+	return read(t, node, b)
 }
 
 // sessionReading binds node as DDL in a session reads it. As in MySQL, literals have the default collation of utf8mb4.
 func sessionReading(t *schema.Table, node ast.ExprNode, session func(variable string) string) (reading, error) {
-	return read(t, node, newBuilder(definitionContext(&definitionVars{session: session})), session(schema.UTF8MB4Collation), false)
+	b := newBuilder(definitionContext(&definitionVars{session: session}))
+	b.inDefinition = true
+	b.UseCollation(session(schema.UTF8MB4Collation))
+	return read(t, node, b)
 }
 
-func read(t *schema.Table, node ast.ExprNode, b *builder, collation string, frozen bool) (reading, error) {
+func read(t *schema.Table, node ast.ExprNode, b *builder) (reading, error) {
 	r := reading{b: b, exprs: map[ast.ExprNode]*scalar.Expr{}}
 	b.ctx.Built = func(n ast.ExprNode, e *scalar.Expr) { r.exprs[n] = e }
-	b.inDefinition, b.Frozen = true, frozen
-	b.UseCollation(collation)
 	c, _ := rowClause(b, tableFields(t), nil)
 	_, err := c.definitionNode(node, "expression")
 	return r, err

@@ -101,9 +101,7 @@ func tableFields(t *schema.Table) []logical.Field {
 
 // definition parses and binds an expression of t by the table's rules. Its literals have the given collation; "" means utf8mb4_bin.
 func (c *clause) definition(t *schema.Table, text, collation, where string) (*scalar.Expr, error) {
-	defer func(in, frozen bool) { c.b.inDefinition, c.b.Frozen = in, frozen }(c.b.inDefinition, c.b.Frozen)
-	c.b.inDefinition, c.b.Frozen = true, isFrozen(t)
-	defer c.b.UseCollation(cmp.Or(collation, schema.DefaultCollate))()
+	defer c.b.useRulesOf(t, collation)()
 	node, err := schema.ParseExpr(text)
 	if err != nil {
 		return nil, err
@@ -111,7 +109,16 @@ func (c *clause) definition(t *schema.Table, text, collation, where string) (*sc
 	return c.definitionNode(node, where)
 }
 
-func isFrozen(t *schema.Table) bool { return t.Rules <= schema.FrozenRules }
+// useRulesOf makes the builder bind an expression of t whose literals have the given collation, until restore is called.
+func (b *builder) useRulesOf(t *schema.Table, collation string) (restore func()) {
+	in, frozen, defaults := b.inDefinition, b.Frozen, b.Defaults
+	b.inDefinition, b.Frozen, b.Defaults = true, t.Rules <= schema.FrozenRules, t.Defaults
+	restoreConnection := b.UseCollation(cmp.Or(collation, schema.DefaultCollate))
+	return func() {
+		b.inDefinition, b.Frozen, b.Defaults = in, frozen, defaults
+		restoreConnection()
+	}
+}
 
 func (c *clause) definitionNode(node ast.ExprNode, where string) (*scalar.Expr, error) {
 	c.where = where
@@ -176,13 +183,12 @@ func exprCollation(t *schema.Table, text, collation string) (string, error) {
 		return "", nil
 	}
 	c, _ := rowClause(newBuilder(definitionContext(new(definitionVars))), tableFields(t), nil)
-	binary, err := c.definition(t, text, "", "expression")
+	collated, err := c.definition(t, text, collation, "expression")
 	if err != nil {
 		return "", err
 	}
-	collated, err := c.definition(t, text, collation, "expression")
-	if err != nil || scalar.SameComparisons(binary, collated) {
-		return "", err
+	if binary, err := c.definition(t, text, "", "expression"); err == nil && scalar.SameComparisons(binary, collated) {
+		return "", nil
 	}
 	return collation, nil
 }
