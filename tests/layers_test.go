@@ -27,7 +27,7 @@ var layers = []string{
 	"internal/clusterclock internal/net/direct internal/historytoken internal/gcquery internal/files/arrowfile",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
 	"internal/net/mux internal/clusterclock/clusterclocktest",
-	"internal/net/channel internal/files/objectstore/objectstoretest server/certificate",
+	"internal/net/channel internal/files/objectstore/objectstoretest",
 	"internal/net/pdclient internal/net/checkrpc",
 
 	"storage storage/cachebudget storage/engine/encryption executor/expr executor/spill executor/priority",
@@ -47,7 +47,7 @@ var layers = []string{
 	"@sqlerr @meta/compat @parse/astutil @kv/kvutil @observe/history @cluster/liveness",
 	"@parse/syntax",
 	"@parse/program",
-	"@parse/dialect @kvclient @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",
+	"@parse/dialect @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",
 	"@parse/beyond",
 	"@exec/admission @parse/syntax/syntaxtest @meta/schema @observe/audit @observe/insight @cluster/instances @files/tabular",
 	"@parse/effect @parse/redact @exec/serverfiles @observe/diagnosis",
