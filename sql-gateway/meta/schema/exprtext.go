@@ -272,8 +272,20 @@ func functionName(n *ast.FuncCallExpr) string {
 	return cmp.Or(functionNames[n.FnName.L], n.FnName.L)
 }
 
+// syntaxArguments is the least number of arguments that the syntax of a function has. A call by its name may have fewer, and then
+// fails when it is bound.
+var syntaxArguments = map[string]int{
+	ast.DateAdd: 2, ast.AddDate: 2, ast.DateSub: 2, ast.SubDate: 2, ast.Extract: 2, ast.TimestampDiff: 3, ast.TimestampAdd: 3,
+	ast.Position: 2, ast.JSONMemberOf: 2, ast.Convert: 2, ast.CharFunc: 1, ast.DateLiteral: 1, ast.TimeLiteral: 1,
+	ast.TimestampLiteral: 1,
+}
+
 func (p *exprPrinter) call(n *ast.FuncCallExpr) {
 	name := functionName(n)
+	if len(n.Args) < syntaxArguments[name] {
+		p.text(name, "(", n.Args, ")")
+		return
+	}
 	switch name {
 	case ast.DateAdd, ast.AddDate, ast.DateSub, ast.SubDate:
 		p.interval(n, name)
