@@ -26,12 +26,12 @@ func (e *InUseError) Error() string {
 // DirLock is an advisory lock on a directory. It ends with the process, however that ends; the file stays.
 type DirLock struct{ f *os.File }
 
-// LockDir creates dir if need be and locks it. The error is an *InUseError if it is locked.
+// LockDir creates dir if need be, closes it to other users and locks it. The error is an *InUseError if it is locked.
 func LockDir(dir string) (*DirLock, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := makePrivateDir(dir); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
-	f, err := os.OpenFile(filepath.Join(dir, "LOCK"), os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := os.OpenFile(filepath.Join(dir, "LOCK"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("lock the data directory: %w", err)
 	}

@@ -21,7 +21,7 @@ type spillFS string
 // OpenSpill makes the directory and removes what a process before has left there. reserve is storage.reserve-space, or 0
 // for its default.
 func OpenSpill(path string, keys *encryption.Keyring, reserve uint64) (*spill.Dir, error) {
-	if err := os.MkdirAll(path, 0o755); err != nil {
+	if err := os.MkdirAll(path, privateMode); err != nil {
 		return nil, fmt.Errorf("directory of temporary files: %w", err)
 	}
 	entries, err := os.ReadDir(path)

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"syscall"
 
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -19,6 +20,13 @@ type dataDir struct {
 	path string
 	lock *node.DirLock
 	keys *encryption.Keyring // nil if the directory is not encrypted
+}
+
+// restrictUmask keeps other users out of all files that the process creates, also outside of its data directory. The group may
+// still read exports and logs.
+func restrictUmask() {
+	const mask = 0o027
+	syscall.Umask(syscall.Umask(mask) | mask)
 }
 
 // openDataDir loads the encryption keys and locks the directory. If it is encrypted, it sets c.Log to encrypt the log files too. It

@@ -51,6 +51,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	if (o.Restore != nil || o.Prepare != nil || o.Foreground != nil) && !c.Storage.sql() {
 		return errors.New("--restore, --load and --sql need SQL, which api-version 1 with enable-ttl does not serve")
 	}
+	restrictUmask()
 	dir, err := openDataDir(ctx, &c)
 	if err != nil {
 		return err
