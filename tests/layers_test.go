@@ -26,7 +26,7 @@ var layers = []string{
 	"executor/lifetime executor/textbatch executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
 	"internal/clusterclock internal/net/direct internal/historytoken internal/gcquery internal/files/arrowfile",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
-	"internal/net/mux internal/clusterclock/clusterclocktest",
+	"internal/net/mux internal/net/crosssite internal/clusterclock/clusterclocktest",
 	"internal/net/channel internal/files/objectstore/objectstoretest",
 	"internal/net/pdclient internal/net/checkrpc",
 

@@ -182,6 +182,7 @@ func (c *Cluster) driverOptions(o ClusterOptions) (pd.Options, error) {
 		ServerOptions: append(channel.ServerKeepalive(), grpc.ForceServerCodecV2(channel.Codec())),
 		TLS:           o.TLS,
 		Guard:         guard,
+		Hosts:         o.Hosts,
 		StopCheck:     &c.stop,
 		AutoIncrement: &c.autoInc,
 		PeerNames:     o.Access.AllowedCN,
@@ -286,7 +287,7 @@ func (c *Cluster) storeOptions(o ClusterOptions, i int) StoreOptions {
 	}
 	return StoreOptions{
 		Dir: o.storeDir(i), PD: c.client, FS: o.FS, RaftClock: o.RaftClock, Clock: c.clock, Keys: o.Keys,
-		Labels: o.Labels, AdvertiseStatusAddr: o.advertise(o.Ports.StoreStatus, i),
+		Labels: o.Labels, Hosts: o.Hosts, AdvertiseStatusAddr: o.advertise(o.Ports.StoreStatus, i),
 		Addr: o.addr(o.Ports.Store, i), StatusAddr: o.addr(o.Ports.StoreStatus, i), AdvertiseAddr: o.advertise(o.Ports.Store, i),
 		CacheBytes: o.CacheBytes / int64(o.Stores), MemoryBytes: o.MemoryBytes / int64(o.Stores), Raft: o.Raft, Coprocessor: o.Coprocessor,
 		NoColumns: o.NoColumns, NoFollowerColumns: o.NoFollowerColumns,

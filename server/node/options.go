@@ -100,6 +100,7 @@ type ClusterOptions struct {
 	Release  string
 	TLS      *certificate.Mutual // between the processes of the cluster; nil: plain text
 	Access   authz.Config        // which clients may do what; none: all of them everything
+	Hosts    []string            // the names of the process, for its HTTP ports
 	Dial     channel.DialFunc    // opens direct connections to stores and to the client ports of placement drivers; nil: TCP
 	Logger   *slog.Logger
 }

@@ -124,6 +124,7 @@ type StoreOptions struct {
 	Release string
 	TLS     *certificate.Mutual // nil: plain text
 	Access  authz.Config
+	Hosts   []string // the names of the process, for its status port
 	Logger  *slog.Logger
 
 	demand   *demandMeter       // nil unless the store is part of a node
@@ -473,7 +474,7 @@ func (s *Store) serve() error {
 	var err error
 	s.status, err = status.Start(status.Options{
 		Addr: s.opts.StatusAddr, Status: func() any { return s.Status() }, TLS: s.opts.TLS, Guard: s.guard, Logger: s.log,
-		Ready: s.Ready, StopCheck: s.opts.stop, Admin: s.opts.AdminPages,
+		Ready: s.Ready, StopCheck: s.opts.stop, Admin: s.opts.AdminPages, Hosts: s.opts.Hosts,
 		Metrics: []prometheus.Collector{
 			s.service, s.endpoint, s.manager, s.raft, &engines{s.data, s.logs, s.budget}, encryptionCollector{s}, checker,
 			s.opts.PD.Router(), s.opts.Clock,

@@ -21,6 +21,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/etcdhttp"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/grpc"
@@ -29,6 +30,7 @@ import (
 
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/net/channel"
+	"github.com/scree-db/scree/internal/net/crosssite"
 	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/server/stopcheck"
@@ -74,20 +76,31 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	s.mute = mute
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(logger)
 	cfg.ServiceRegister = s.register
-	api := s.api(o.Guard)
 	s.mux = s.newMux()
-	cfg.UserHandlers = map[string]http.Handler{apiPrefix: api, readyPath: api, stopcheck.Path: api, mux.Path: s.muxHandler()}
 	if len(o.Join) > 0 && !s.restarted {
 		return s.joinEtcd(ctx, cfg)
 	}
 	return s.runEtcd(cfg)
 }
 
+// runEtcd starts etcd with the HTTP routes of the client port. etcd cannot wrap its own routes in a guard, so they are hidden by
+// two patterns that match every path, and served again behind it.
 func (s *Server) runEtcd(cfg *embed.Config) error {
+	routes, api := http.NewServeMux(), s.api(s.o.Guard)
+	for _, path := range []string{apiPrefix, readyPath, stopcheck.Path} {
+		routes.Handle(path, api)
+	}
+	routes.Handle(mux.Path, s.muxHandler())
+	guarded := s.o.protect(routes)
+	cfg.UserHandlers = map[string]http.Handler{"/{first}": guarded, "/{first}/": guarded}
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {
 		return fmt.Errorf("start etcd: %w", err)
 	}
+	etcdhttp.HandleDebug(routes)
+	etcdhttp.HandleVersion(routes, e.Server)
+	etcdhttp.HandleMetrics(routes)
+	etcdhttp.HandleHealth(e.GetLogger(), routes, e.Server)
 	s.etcd = e
 	return nil
 }
@@ -117,6 +130,11 @@ func (s *Server) joinEtcd(ctx context.Context, cfg *embed.Config) error {
 			return errors.Join(err, late)
 		}
 	}
+}
+
+// protect keeps the pages of other sites out of the client port.
+func (o *Options) protect(h http.Handler) http.Handler {
+	return crosssite.NewGuard(slices.Concat(o.Hosts, o.Join, []string{o.AdvertiseAddr})...).Protect(h)
 }
 
 func (o *Options) url(addr string) url.URL { return url.URL{Scheme: o.TLS.Scheme(), Host: addr} }

@@ -52,6 +52,8 @@ type Options struct {
 	TLS           *certificate.Mutual // nil: plain text
 	Guard         *authz.Guard        // nil: every client may do everything
 	Dial          channel.DialFunc    // opens the connections that this member relays; nil: TCP
+	// Hosts are the names of the process; see package crosssite.
+	Hosts []string
 	// StopCheck serves /can-stop. It may be nil.
 	StopCheck *stopcheck.Process
 	// AutoIncrement owns the AUTO_INCREMENT counters while this member leads. If it is nil, no values are served.

@@ -135,12 +135,13 @@ func (s *Standby) handler(rpc http.Handler) http.Handler {
 	s.o.StopCheck.Register(mux, s.o.Guard)
 	s.o.handleClock(mux)
 	mux.Handle("/", s.o.Guard.Handler(authz.Known, http.HandlerFunc(s.redirect)))
+	guarded := s.o.protect(mux)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 			rpc.ServeHTTP(w, r)
 			return
 		}
-		mux.ServeHTTP(w, r)
+		guarded.ServeHTTP(w, r)
 	})
 }
 

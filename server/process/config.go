@@ -51,7 +51,7 @@ type Config struct {
 	SecureFilePriv string `toml:"secure-file-priv"`
 	// FlightSQL has a gateway serve Arrow Flight SQL.
 	FlightSQL bool `toml:"flight-sql"`
-	// ConsoleHosts are further host names under which the console may be opened.
+	// ConsoleHosts are further host names under which the console and the other HTTP ports may be opened.
 	ConsoleHosts []string `toml:"console-hosts"`
 
 	Server      serverConfig      `toml:"server"`

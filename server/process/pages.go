@@ -47,7 +47,7 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 			admin, stop = g.admin, g.cluster.StopCheck()
 		}
 		s, err := status.Start(status.Options{
-			Addr: c.addr(port), TLS: secure, Guard: guard, Logger: log,
+			Addr: c.addr(port), TLS: secure, Guard: guard, Hosts: c.names(), Logger: log,
 			Metrics: []prometheus.Collector{g.SQL, g.Client, g.cluster.PD().Router(), g.cluster.Clock()}, Registry: true,
 			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping, Ready: g.ready, Admin: admin,
 			StopCheck: stop,
@@ -95,7 +95,7 @@ func (c *Config) checkConsoleHosts() error {
 	return nil
 }
 
-// names are what this machine may be called by those who open the console.
+// names are what this machine may be called on its HTTP ports.
 func (c *Config) names() []string {
 	names := append([]string{c.Host, c.AdvertiseHost}, c.ConsoleHosts...)
 	if host, err := os.Hostname(); err == nil {

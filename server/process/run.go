@@ -83,6 +83,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	}
 	options.Access, options.Plans, options.Functions = c.Security.access(), sqlgateway.CompilePlans, sqlgateway.Functions
 	options.Backfill, options.Files = sqlgateway.ServeBackfill, sqlgateway.ScanFiles
+	options.Hosts = c.names()
 	options.BackupLocations = backuptask.Locations{Dir: c.SecureFilePriv, S3: c.Security.s3Policy()}
 	defer startMaintenance(options.TLS, log)()
 	cluster, err := startCluster(starting, options)

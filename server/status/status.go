@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/scree-db/scree/internal/net/certificate"
+	"github.com/scree-db/scree/internal/net/crosssite"
 	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/stopcheck"
@@ -46,6 +47,8 @@ type Options struct {
 	Registry bool
 	// Handlers are further paths, for all clients that Guard knows.
 	Handlers map[string]http.Handler
+	// Hosts are the names of the process; see package crosssite.
+	Hosts []string
 	// Guard says which clients may read what; nil: all of them.
 	Guard  *authz.Guard
 	TLS    *certificate.Mutual // nil: plain text
@@ -79,7 +82,10 @@ func Start(o Options) (*Server, error) {
 		l = tls.NewListener(l, secure)
 	}
 	s := &Server{
-		http: &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug)},
+		http: &http.Server{
+			Handler: crosssite.NewGuard(o.Hosts...).Protect(mux), ReadHeaderTimeout: 10 * time.Second,
+			ErrorLog: slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
+		},
 		addr: l.Addr().String(), done: make(chan struct{}),
 	}
 	go func() {

@@ -14,6 +14,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/net/crosssite"
 	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
 	"github.com/scree-db/scree/sql-gateway/observe/history"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
@@ -50,7 +51,7 @@ type Options struct {
 
 // Console serves the page. Close ends what it does in the background.
 type Console struct {
-	guard
+	http.Handler
 	server  Server
 	log     *slog.Logger
 	recent  *recent
@@ -71,7 +72,8 @@ func New(o Options) (*Console, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Console{guard: newGuard(o.Hosts), server: o.Server, log: o.Logger, recent: newRecent(o.Server, o.Traffic), mux: http.NewServeMux()}
+	c := &Console{server: o.Server, log: o.Logger, recent: newRecent(o.Server, o.Traffic), mux: http.NewServeMux()}
+	c.Handler = crosssite.NewGuard(o.Hosts...).ProtectPage(http.HandlerFunc(c.serve))
 	c.uploads = &uploads{dir: o.Files, log: o.Logger, files: make(map[string]*upload)}
 	c.mux.Handle("GET /", http.FileServerFS(web))
 	c.mux.HandleFunc("GET /api/load", c.load)
@@ -100,16 +102,6 @@ func New(o Options) (*Console, error) {
 func (c *Console) Close() {
 	c.recent.close()
 	c.uploads.close()
-}
-
-// ServeHTTP implements http.Handler.
-func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if status, reason := c.refuses(r); reason != "" {
-		http.Error(w, reason, status)
-		return
-	}
-	setHeaders(w.Header())
-	c.mux.ServeHTTP(w, r)
 }
 
 func (c *Console) load(w http.ResponseWriter, r *http.Request) {

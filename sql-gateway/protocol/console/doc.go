@@ -15,5 +15,6 @@
 //	  /load            makes a table of it: a line of JSON again and again says how far it is
 //
 // The console is a client of MySQL's protocol, over connections within the process: a request runs as the user that it names by
-// basic authentication, root without a password if it names none. What keeps other people's pages out of it is in guard.go.
+// basic authentication, root without a password if it names none. What keeps other people's pages out of it is in package crosssite
+// and guard.go.
 package console
