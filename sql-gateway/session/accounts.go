@@ -50,6 +50,9 @@ func (e command) changeAccounts() error {
 
 // kill ends a connection, or only its running statement. Killing another user's connection requires SUPER or CONNECTION_ADMIN.
 func (s *Session) kill(id uint64, queryOnly bool) error {
+	if err := s.checkAccount(); err != nil { // COM_PROCESS_KILL is no statement
+		return err
+	}
 	owner := ""
 	if !s.access().Has(account.Super, account.ConnectionAdmin) {
 		owner = s.account.User

@@ -23,6 +23,9 @@ func (s *Session) authorize(ctx context.Context, st *statement) error {
 	if err := s.awaitCatalog(ctx, st.syntax()); err != nil {
 		return err
 	}
+	if err := s.checkAccount(); err != nil {
+		return err
+	}
 	if err := s.countStatement(st); err != nil {
 		return err
 	}

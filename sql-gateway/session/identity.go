@@ -2,13 +2,17 @@ package session
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/sql-gateway/exec/accounts"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/privilege"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // principal is the account whose privileges are checked. While a stored program runs with its definer's privileges, it is the
@@ -50,14 +54,37 @@ func (s *Session) initIdentity() {
 func (s *Session) access() *account.Access {
 	set := s.gw.Catalog.Accounts()
 	if s.cachedAccess == nil || s.cachedAccess.Version != set.Version {
-		if s.unrestricted {
+		switch {
+		case s.unrestricted:
 			s.cachedAccess = account.Everything(s.account, set.Version)
-		} else {
+		case s.hasLostAccount(set):
+			s.cachedAccess = &account.Access{Version: set.Version}
+		default:
 			s.cachedAccess = set.Access(s.account, set.Granted(s.account, accounts.MandatoryRoles(s.gw.Globals), s.roles))
 		}
 		s.cachedAuthorizer = privilege.NewAuthorizer(s.cachedAccess, set, s.addr)
 	}
 	return s.cachedAccess
+}
+
+// hasLostAccount reports whether the account to which the client logged in has been dropped or renamed. Its name may belong to
+// another account by now.
+func (s *Session) hasLostAccount(set *account.Set) bool {
+	if s.conn == nil {
+		return false
+	}
+	a := s.conn.Account()
+	return !set.Contains(account.Name{User: a.User, Host: a.Host}, a.Incarnation)
+}
+
+// checkAccount returns an error that ends the connection if it has lost its account. Denying privileges would not suffice: the
+// name alone lets a session change the account's password, and see and kill its connections.
+func (s *Session) checkAccount() error {
+	if s.access().Account != nil || !s.hasLostAccount(s.gw.Catalog.Accounts()) {
+		return nil
+	}
+	denied := sqlerr.Errorf(mysql.ErrAccessDenied, "Access denied for user %s: the account was dropped or renamed", s.account)
+	return errors.Join(denied, wire.ErrNoAnswer)
 }
 
 // loginRoles returns the roles that are active when an account logs in.

@@ -60,7 +60,7 @@ func (b backend) Account(user, host string) (wire.Account, bool) {
 	if a == nil {
 		return wire.Account{}, false
 	}
-	return wire.Account{User: a.User, Host: a.Host, Plugin: a.Plugin, Hash: a.Hash}, true
+	return wire.Account{User: a.User, Host: a.Host, Incarnation: a.Incarnation, Plugin: a.Plugin, Hash: a.Hash}, true
 }
 
 // ConnectTimeout implements wire.Backend.

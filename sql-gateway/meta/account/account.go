@@ -12,6 +12,9 @@ import (
 // Account is a user or a role. It is immutable once it is in a Set.
 type Account struct {
 	Name
+	// Incarnation distinguishes the accounts that have had this name. It is 0 for the initial root, and if a gateway of release 0.8
+	// or earlier has written the account.
+	Incarnation int64 `json:"incarnation,omitempty"`
 	// Plugin is the authentication plugin and Hash the password hash, as in mysql.user. An empty Hash means no password.
 	Plugin string `json:"plugin"`
 	Hash   string `json:"hash,omitempty"`

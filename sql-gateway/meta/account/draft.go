@@ -79,6 +79,9 @@ func (d *Draft) CheckSystemUsers(by *Access) error {
 // Set returns a new Set with the changes applied.
 func (d *Draft) Set(version int64) *Set { return d.set.With(version, d.changed) }
 
+// incarnation returns the Incarnation of an account that gets its name in this draft. It exceeds all earlier ones.
+func (d *Draft) incarnation() int64 { return d.set.Version + 1 }
+
 // addNote adds a note about an account to the warnings.
 func (d *Draft) addNote(code uint16, format string, name Name) {
 	d.Warnings = append(d.Warnings, Warning{true, code, fmt.Sprintf(format, name)})

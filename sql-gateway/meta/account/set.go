@@ -117,6 +117,13 @@ func moreSpecific(a, b *Account) int {
 // Get returns the named account, or nil.
 func (s *Set) Get(name Name) *Account { return s.byName.Get(name) }
 
+// Contains reports whether an account that was once found under a name still has it. A record without an incarnation may be the
+// same account, changed by a gateway that does not know the field.
+func (s *Set) Contains(name Name, incarnation int64) bool {
+	a := s.byName.Get(name)
+	return a != nil && (a.Incarnation == incarnation || a.Incarnation == 0)
+}
+
 // All returns all accounts in no particular order.
 func (s *Set) All() []*Account {
 	return slices.AppendSeq(make([]*Account, 0, s.byName.Len()), s.byName.Values())

@@ -40,7 +40,7 @@ func (d *Draft) CreateUsers(stmt *ast.CreateUserStmt, defaultRoles ...*auth.Role
 				Message: "Host names are not resolved: " + name.String() +
 					" matches no client. Use an address, a network or a pattern of addresses"})
 		}
-		a := &Account{Name: name, Plugin: d.Plugin, Changed: d.Now.Unix()}
+		a := &Account{Name: name, Incarnation: d.incarnation(), Plugin: d.Plugin, Changed: d.Now.Unix()}
 		if stmt.IsCreateRole {
 			a.Locked, a.Expired = true, true
 		}
@@ -356,7 +356,7 @@ func (d *Draft) RenameUsers(stmt *ast.RenameUserStmt) error {
 			continue
 		}
 		a := old.clone()
-		a.Name = to
+		a.Name, a.Incarnation = to, d.incarnation()
 		d.changed[from], d.changed[to] = nil, a
 		d.replaceRole(from, &to)
 	}

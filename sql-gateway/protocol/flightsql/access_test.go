@@ -64,3 +64,19 @@ func TestTableSchemasFollowPrivileges(t *testing.T) {
 	}
 	require.Equal(t, map[string]string{"part": "ac", "written": ""}, columns)
 }
+
+// The client of a dropped account does not get the privileges of a later account with the same name.
+func TestDroppedAccountDoesNotReturn(t *testing.T) {
+	root := connect(t)
+	root.exec("CREATE USER leaver IDENTIFIED BY 'pw'")
+	defer root.exec("DROP USER leaver")
+	c := connectAs(t, "leaver")
+	c.exec("DO 1")
+	for _, text := range []string{"DROP USER leaver", "CREATE USER leaver IDENTIFIED BY 'another'", "GRANT ALL ON *.* TO leaver"} {
+		root.exec(text)
+	}
+	for range 3 { // later calls log in again, with the old password
+		_, err := c.ExecuteUpdate(c.ctx, "DO (SELECT COUNT(*) FROM mysql.user)")
+		require.Error(t, err)
+	}
+}

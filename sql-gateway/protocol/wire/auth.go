@@ -22,6 +22,8 @@ import (
 type Account struct {
 	// User and Host are the account's name, of which the host may be a pattern.
 	User, Host string
+	// Incarnation distinguishes the accounts that have had this name.
+	Incarnation int64
 	// Plugin is mysql_native_password or caching_sha2_password.
 	Plugin string
 	// Hash is "*" and 40 hexadecimal digits, or "$A$005$" and salt and digest; empty for no password.
