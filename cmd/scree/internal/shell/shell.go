@@ -132,7 +132,6 @@ type shell struct {
 func connect(ctx context.Context, o Options) (*shell, error) {
 	cfg := o.Server.Clone()
 	cfg.MaxAllowedPacket = 0        // ask the server
-	cfg.AllowAllFiles = true        // LOAD DATA LOCAL of the files that the user names
 	cfg.Logger = &mysql.NopLogger{} // errors are printed where they matter
 	if o.Format == Parquet {
 		cfg.ConnectionAttributes = strings.TrimPrefix(cfg.ConnectionAttributes+","+export.ExactFloats, ",")
@@ -363,6 +362,7 @@ func (s *shell) runStatement(ctx context.Context, st statement) error {
 func (s *shell) execute(ctx context.Context, st statement) error {
 	start := time.Now()
 	defer s.showElapsed(start)()
+	defer allowLocalFiles(st, s.mode)()
 	if !withRows[st.first] {
 		res, err := s.conn.ExecContext(ctx, st.text)
 		if err != nil {
