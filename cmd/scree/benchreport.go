@@ -30,7 +30,8 @@ type benchReport struct {
 
 func (r *benchReport) add(f *pflag.FlagSet) {
 	f.StringVar(&r.file, "report", "", "run point, bank and tpch, and write an HTML report to this file")
-	f.StringVar(&r.beside, "beside", "", "--report: second server to compare with, as mysql://USER:PASSWORD@HOST:PORT")
+	f.StringVar(&r.beside, "beside", "", "--report: second server to compare with, as mysql://USER@HOST:PORT, with its password in "+
+		mysqlimport.PasswordVariable)
 	f.StringVarP(&r.scale, "scale", "s", "0.01", "--report: TPC-H scale factor")
 	f.IntVarP(&r.load.Clients, "clients", "c", 8, "--report: number of concurrent connections")
 	f.DurationVarP(&r.load.Duration, "time", "t", 10*time.Second, "--report: duration of each workload except TPC-H")

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
+	"github.com/scree-db/scree/cmd/scree/internal/mysqlimport"
 	"github.com/scree-db/scree/cmd/scree/internal/shell"
 	"github.com/scree-db/scree/sql-gateway/files/fileimport"
 	"github.com/scree-db/scree/sql-gateway/files/tabular"
@@ -61,7 +62,8 @@ func newImport() *cobra.Command {
 			"Files whose names end in .sql, or .sql.gz and the like, are executed as SQL statements. They are parsed first, and refused\n" +
 			"if they are not in MySQL's dialect, or change another database than the one that --database names.\n\n" +
 			"From a running MySQL or MariaDB server, a consistent snapshot of the databases is copied. The cluster then replicates\n" +
-			"from the server's binary log until --switch. With --standby, it follows a whole Scree cluster, and is read-only.",
+			"from the server's binary log until --switch. With --standby, it follows a whole Scree cluster, and is read-only.\n" +
+			"The source's password is read from the environment variable " + mysqlimport.PasswordVariable + ".",
 		Example: "  scree import people.csv\n  scree import --dry-run people.csv\n" +
 			"  scree import --type zip=TEXT --sheet Staff people.xlsx\n" +
 			"  curl -s http://127.0.0.1:8000/people.json | scree import --table people -\n" +
@@ -71,7 +73,7 @@ func newImport() *cobra.Command {
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if isServer(args[0]) {
-				return f.migrate.run(cmd, &f.to, args)
+				return explainSourceLogin(f.migrate.run(cmd, &f.to, args))
 			}
 			return f.run(cmd, args)
 		},

@@ -36,6 +36,14 @@ func isServer(arg string) bool {
 	return strings.HasPrefix(arg, "mysql://") || strings.HasPrefix(arg, "mariadb://")
 }
 
+// explainSourceLogin adds a hint to a missing-password error, which may be from either server.
+func explainSourceLogin(err error) error {
+	if lacksPassword(err) {
+		return fmt.Errorf("%w; the source's password belongs in %s", err, mysqlimport.PasswordVariable)
+	}
+	return err
+}
+
 // run copies, verifies or cuts over the databases of a running server.
 func (m *migrateFlags) run(cmd *cobra.Command, to *login, args []string) error {
 	if len(args) != 1 {

@@ -38,7 +38,7 @@ func (l *login) add(f *pflag.FlagSet) {
 	f.StringVar(&l.host, "host", "127.0.0.1", "gateway address")
 	f.IntVarP(&l.port, "port", "P", process.MySQLPort, "gateway port")
 	f.StringVarP(&l.user, "user", "u", "root", userUsage)
-	f.StringVarP(&l.password, "password", "p", "", "password, which other users of this machine can see in the process list")
+	f.StringVarP(&l.password, "password", "p", "", "password, which other users of this machine can see while the command starts")
 	f.StringVar(&l.ca, "ssl-ca", "", "certificate authority (PEM) that must have signed the gateway's certificate")
 	f.StringVar(&l.cert, "ssl-cert", "", "client certificate (PEM), for accounts that require one")
 	f.StringVar(&l.key, "ssl-key", "", "key of the client certificate (PEM)")

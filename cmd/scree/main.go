@@ -19,6 +19,7 @@ import (
 )
 
 func main() {
+	args := hideSecretArgs(os.Args[1:])
 	process.IgnoreProxies()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	go func() {
@@ -34,7 +35,9 @@ func main() {
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	slog.SetDefault(log)
 	zaplog.ReplaceGlobals(log)
-	if err := newRoot().ExecuteContext(ctx); err != nil {
+	root := newRoot()
+	root.SetArgs(args)
+	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "scree:", explain(err))
 		os.Exit(1)
 	}

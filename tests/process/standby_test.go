@@ -158,10 +158,12 @@ func TestStandby(t *testing.T) {
 	// The event may have had a run under way when its cluster became read-only.
 	unreported := queryString(t, a.root, fmt.Sprintf("SELECT (%s) - %s + 2 - %d", ticks, received, reported))
 	require.Contains(t, []string{"0", "1"}, unreported, "the report counts the two statements and the lost runs of the event")
-	_, stderr, code := scree(t, "import", "--port", a.port(), "--password="+rootPassword, "--standby",
-		"mysql://standby:secret@127.0.0.1:"+b.port())
-	require.Equal(t, 1, code)
-	require.Contains(t, stderr, "use a new cluster")
+	again := launch.Command(launch.Scree(t), "import", "--port", a.port(), "--password="+rootPassword, "--standby",
+		"mysql://standby@127.0.0.1:"+b.port())
+	again.Env = append(again.Environ(), "SCREE_SOURCE_PASSWORD=secret")
+	out, err := again.CombinedOutput()
+	require.EqualError(t, err, "exit status 1")
+	require.Contains(t, string(out), "use a new cluster")
 
 	a.killAll()
 	a.dir = t.TempDir()
@@ -207,7 +209,8 @@ func (m standbyManual) run(heading string, code int) string {
 	ctx, cancel := context.WithTimeout(m.t.Context(), patience)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-e", "-o", "pipefail", "-c", "scree() { \"$SCREE\" \"$@\"; }\n"+script)
-	shell.Dir, shell.Env = m.dir, append(os.Environ(), "SCREE="+launch.Scree(m.t), "MYSQL_PWD="+rootPassword)
+	shell.Dir, shell.Env = m.dir, append(os.Environ(), "SCREE="+launch.Scree(m.t), "MYSQL_PWD="+rootPassword,
+		"SCREE_SOURCE_PASSWORD=secret")
 	out, err := shell.CombinedOutput()
 	m.t.Logf("%s, ended at %s:\n%s", heading, time.Now().Format(time.TimeOnly), out)
 	require.Equal(m.t, code, shell.ProcessState.ExitCode(), "%s: %v", heading, err)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 
@@ -20,11 +21,18 @@ type Source struct {
 	Databases []string
 }
 
-// ParseURL parses an address such as mysql://user:password@host:3306/shop. Several databases are separated by commas.
+// PasswordVariable is the environment variable with the password for a URL.
+const PasswordVariable = "SCREE_SOURCE_PASSWORD"
+
+// ParseURL parses an address such as mysql://user@host:3306/shop. Several databases are separated by commas. The URL is a
+// command-line argument, which all users of the machine can see, so the password must be in PasswordVariable.
 func ParseURL(text string) (*Source, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "mysql" && u.Scheme != "mariadb" {
 		return nil, errors.New("want an address such as mysql://user@host/shop") // url.Parse's error would reveal the password
+	}
+	if password, _ := u.User.Password(); password != "" {
+		return nil, errors.New("other users can see a password in the URL: put it in the environment variable " + PasswordVariable)
 	}
 	s := &Source{Server: mysql.NewConfig()}
 	s.Server.Net, s.Server.Addr = "tcp", u.Host
@@ -32,7 +40,7 @@ func ParseURL(text string) (*Source, error) {
 		s.Server.Addr = net.JoinHostPort(u.Hostname(), "3306")
 	}
 	s.Server.User = u.User.Username()
-	s.Server.Passwd, _ = u.User.Password()
+	s.Server.Passwd = os.Getenv(PasswordVariable)
 	s.Server.Logger = &mysql.NopLogger{} // errors are returned, not logged
 	switch u.Query().Get("ssl-mode") {
 	case "", "PREFERRED", "preferred":

@@ -7,13 +7,15 @@ import (
 )
 
 func TestParseURL(t *testing.T) {
-	s, err := ParseURL("mysql://me:p%40ss@db.example/shop,log")
+	t.Setenv(PasswordVariable, "p@ss")
+	s, err := ParseURL("mysql://me@db.example/shop,log")
 	require.NoError(t, err)
 	require.Equal(t, []string{"shop", "log"}, s.Databases)
 	require.Equal(t, "db.example:3306", s.Server.Addr)
 	require.Equal(t, "p@ss", s.Server.Passwd)
 	for _, bad := range []string{
-		"mysql:///shop", "postgres://me:secret@db/shop", "mysql://me:secret@db:x/shop", "mysql://me:secret@db/shop?ssl-mode=no",
+		"mysql:///shop", "postgres://me:secret@db/shop", "mysql://me:secret@db:x/shop", "mysql://me@db/shop?ssl-mode=no",
+		"mysql://me:secret@db/shop",
 	} {
 		_, err := ParseURL(bad)
 		require.Error(t, err, bad)
