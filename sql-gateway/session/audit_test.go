@@ -113,9 +113,21 @@ func TestSecretsNeverReachLogs(t *testing.T) {
 	db := openAdmin(t, "holder", "other", "third")
 	srv, audited, logged, slow := startLoggingGateway(t)
 	mustExec(t, db, "create user holder, other")
-	conn, err := login(t, srv, "root", "", "", "?multiStatements=true")
+	conn, err := login(t, srv, "root", "", "test", "?multiStatements=true")
 	require.NoError(t, err)
 	const password = "Kingfisher17"
+
+	// By default, all literals are redacted, also in plans and in the errors of DDL jobs.
+	runAll(t, conn, "create table card (n varchar(20))", "insert into card values ('"+password+"'), ('"+password+"')",
+		"select aes_decrypt(n, '"+password+"'), sleep(0.002) from card where n >= '"+password+"' order by 1")
+	require.Equal(t, "1", queryString(t, conn,
+		"select plan like '%card%' from information_schema.slow_query where query like 'select%aes%'"))
+	require.Error(t, tryExec(t, conn, "select cast('"+password+"' as json)"))
+	require.Error(t, tryExec(t, conn, "alter table card add unique (n) comment '"+password+"'"))
+	require.Error(t, tryExec(t, conn, "signal sqlstate '45000' set message_text = '"+password+"'"))
+
+	// Credentials are redacted regardless.
+	runAll(t, conn, "set global tidb_redact_log = off")
 	endpoint := objectstoretest.Start(t).Endpoint()
 	statements := []string{
 		"alter user holder identified by '%s'",
@@ -150,13 +162,6 @@ func TestSecretsNeverReachLogs(t *testing.T) {
 	mustLogin(t, srv, "holder", password, "")
 	_, err = login(t, srv, "other", password, "", "")
 	require.Error(t, err)
-
-	// With tidb_redact_log, other literals are redacted too.
-	require.NoError(t, tryExec(t, conn, "set global tidb_redact_log = on"))
-	cleanup(t, func() { mustExec(t, db, "set global tidb_redact_log = default") })
-	require.NoError(t, tryExec(t, conn, "do aes_encrypt('text', '"+password+"')"))
-
-	require.Error(t, tryExec(t, conn, "select cast('"+password+"' as json)"))
 
 	slowText, err := os.ReadFile(slow)
 	require.NoError(t, err)

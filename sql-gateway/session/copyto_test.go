@@ -180,6 +180,7 @@ func TestCopyKeepsInstants(t *testing.T) {
 func TestCopyToS3(t *testing.T) {
 	parallel(t)
 	c, other, _ := exportGateway(t)
+	do(t, c, "set global tidb_redact_log = off")
 	server := objectstoretest.Start(t)
 	id, listed := lines(t, c, "select connection_id()")[0], make(chan string, 1)
 	server.Intercept(func(_ http.ResponseWriter, r *http.Request) bool {

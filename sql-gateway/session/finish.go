@@ -187,7 +187,7 @@ func (s *Session) report(ctx context.Context, err error) error {
 	s.rowCount = -1
 	e := clienterr.Of(ctx, err)
 	s.warn("Error", e.Code, e.Message)
-	s.gw.Log.Log(ctx, clienterr.LogLevel(e), "statement failed", "connection", s.id, "code", e.Code, "err", s.gw.loggable(err))
+	s.gw.Log.Log(ctx, clienterr.LogLevel(e), "statement failed", "connection", s.id, "code", e.Code, "err", err)
 	if bug := new(executor.PanicError); errors.As(err, &bug) {
 		s.gw.Log.Error("panic in a statement", "connection", s.id, "stack", string(bug.Stack))
 	}

@@ -87,7 +87,7 @@ type Gateway struct {
 	Tables      insight.TableUsage
 	History     *diagnosis.Cluster // its Local is never nil
 	Audit       *audit.Log         // nil if there is no audit log
-	Redact      atomic.Bool        // tidb_redact_log: logs show ? in place of literals
+	Redact      *atomic.Bool       // tidb_redact_log: logs show ? in place of literals
 
 	// The rest of the cluster.
 	Peers     *peers.Cluster
@@ -118,11 +118,3 @@ func (g *Gateway) earlierCollations() schema.CollationDefaults {
 // ReadOnly reports whether super_read_only forbids writes for all clients. By contrast, read_only exempts accounts with SUPER or
 // CONNECTION_ADMIN.
 func (g *Gateway) ReadOnly() bool { return g.Globals.On("super_read_only") }
-
-// loggable returns err for logging, or a placeholder if tidb_redact_log is on. Error texts can contain row values and literals.
-func (g *Gateway) loggable(err error) any {
-	if g.Redact.Load() {
-		return "redacted, see tidb_redact_log"
-	}
-	return err
-}

@@ -38,7 +38,7 @@ func TestLockWaitsNameTheHolder(t *testing.T) {
 	root := mustLogin(t, second, "root", "", "test")
 	runAll(t, root, "create table t (id varchar(9) collate utf8mb4_general_ci primary key, n int)", "insert into t values ('Ann', 0)",
 		"create user batch, app, watcher, guest", "grant all on test.* to batch, app", "grant process on *.* to watcher",
-		"grant select (n) on test.t to watcher", "set time_zone = 'Asia/Kolkata'")
+		"grant select (n) on test.t to watcher", "set time_zone = 'Asia/Kolkata'", "set global tidb_redact_log = off")
 	holder, app := mustLogin(t, first, "batch", "", "test"), mustLogin(t, second, "app", "", "test")
 	runAll(t, root, "set @holder = "+queryString(t, holder, "select connection_id()"))
 	runAll(t, holder, "begin", "update t set n = 4711", "select 1")

@@ -98,12 +98,16 @@ func (s *Session) record(ctx context.Context, st *statement, m *measurement, err
 	if out.Took = out.Waits.Total(); out.Waits[waits.RowLock]+out.Waits[waits.MetadataLock] > 0 {
 		out.Blocker = s.process.Blocker()
 	}
+	out.Code = clienterr.Code(ctx, err)
 	redact := s.gw.Redact.Load()
 	if redact {
 		out.Text = out.Digest.Text
 	}
-	out.Code = clienterr.Code(ctx, err)
-	if m.plan != nil && out.Took >= planRecordThreshold && !redact { // plans contain literals, too
+	switch {
+	case m.plan == nil || out.Took < planRecordThreshold:
+	case redact:
+		out.Plan = func() string { return m.shape.Plan }
+	default:
 		out.Plan = func() string { return binding.PlanText(m.plan.ExplainRows(nil)) }
 	}
 	slowAfter := s.gw.Insight.SlowAfter()

@@ -61,6 +61,7 @@ func TestSlowQuery(t *testing.T) {
 	parallel(t)
 	conn := sqltest.Connect(t, open(t, ""))
 	require.Equal(t, "0.300000\n", query(t, conn, "SELECT @@long_query_time"))
+	query(t, conn, "SET GLOBAL tidb_redact_log = OFF")
 	query(t, conn, "SET long_query_time = 100000")
 	query(t, conn, "SELECT 'not slow'")
 	query(t, conn, "SET long_query_time = 0.001")
@@ -77,6 +78,7 @@ func TestSlowQuery(t *testing.T) {
 func TestSlowQueryShowsItsOwnValues(t *testing.T) {
 	parallel(t)
 	conn := sqltest.Connect(t, open(t, ""))
+	query(t, conn, "SET GLOBAL tidb_redact_log = OFF")
 	query(t, conn, "CREATE TABLE t (id INT PRIMARY KEY, a INT, b INT, KEY (a))")
 	query(t, conn, "INSERT INTO t VALUES (7001, 7001, 7001), (7002, 7002, 7002), (7003, 7003, 7003)")
 	query(t, conn, "CREATE TRIGGER slow BEFORE UPDATE ON t FOR EACH ROW DO SLEEP(0.002)")

@@ -12,6 +12,7 @@ import (
 	"net"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/scree-db/scree/executor/scheduler"
@@ -38,6 +39,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
+	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -113,7 +115,9 @@ func New(cfg Config) (_ *Server, err error) {
 
 // newGateway creates the parts that need neither the catalog nor the cluster, and opens the slow log.
 func newGateway(cfg Config) (*session.Gateway, error) {
-	log := cfg.Logger
+	redacts := new(atomic.Bool)
+	redacts.Store(true) // until tidb_redact_log is loaded
+	log := redact.Logger(cfg.Logger, redacts.Load)
 	recorder, err := insight.New(insight.Options{
 		SlowLog: cfg.SlowLog, SlowAfter: cfg.SlowAfter, Failed: func(err error) { log.Warn("cannot write the slow log", "err", err) },
 	})
@@ -122,7 +126,7 @@ func newGateway(cfg Config) (*session.Gateway, error) {
 	}
 	return &session.Gateway{
 		Release: cfg.Version, Started: time.Now(), Clock: cfg.Clock,
-		SkipGrantTables: cfg.SkipGrantTables, Log: log, Tasks: taskgroup.New(),
+		SkipGrantTables: cfg.SkipGrantTables, Log: log, Redact: redacts, Tasks: taskgroup.New(),
 		Client: cfg.Client, Views: session.NewViewRegistry(cfg.Client.Features()),
 		Scheduler: cmp.Or(cfg.Scheduler, scheduler.New(scheduler.Options{})),
 		Memory:    cfg.Memory, Spill: cfg.Spill, Modules: cfg.Modules, Admission: admission.NewQueue(cfg.Memory),

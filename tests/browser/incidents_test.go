@@ -34,6 +34,7 @@ func openShop(t *testing.T) *shop {
 	t.Setenv("TZ", "Asia/Kolkata")
 	s := &shop{t: t, nodes: startNodes(t)}
 	s.root = s.nodes[0].connect(t, "root")
+	s.root.exec("SET GLOBAL tidb_redact_log = OFF") // the pages name locked rows
 	s.root.exec(`CREATE TABLE accounts (id INT PRIMARY KEY, balance INT);
 		CREATE TABLE orders (id INT PRIMARY KEY, customer INT, total INT, note VARCHAR(100), KEY by_customer (customer));
 		CREATE TABLE ` + "`<i>stock`" + ` (id INT PRIMARY KEY);

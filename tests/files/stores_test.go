@@ -283,6 +283,7 @@ func testSecrets(b *bucket) {
 		s.fails(1235, "CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO "+query),
 		s.fails(1235, "CREATE TRIGGER t BEFORE INSERT ON customers FOR EACH ROW SET @n = ("+query+")"),
 	}
+	s.do("SET GLOBAL tidb_redact_log = OFF")
 	s.do("SET GLOBAL tidb_slow_log_threshold = 0", query, "CREATE TABLE copied AS "+query, `PREPARE p FROM "`+query+`"`, "EXECUTE p",
 		"PREPARE q FROM 'SELECT COUNT(*) FROM read_parquet(?)'", "SET @url = '"+b.s3.URL("shop/sales/*/*")+"'", "EXECUTE q USING @url",
 		strings.NewReplacer("read_parquet(", "read_parquet(CONCAT(", "secret-access-key=", "secret-access-key=', '",

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pingcap/tidb/pkg/parser"
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/codec/datum"
@@ -171,8 +172,9 @@ func TestSkipScanWithStaleStatistics(t *testing.T) {
 // storeWork runs a query whose digest is new. It returns its rows, its coprocessor requests, and the keys that those read.
 func storeWork(t *testing.T, conn *sql.Conn, query string) (rows []string, requests, keys int) {
 	rows = answers(t, conn, "DO 1", []string{query})[0]
+	_, digest := parser.NormalizeDigest(query)
 	require.NoError(t, conn.QueryRowContext(t.Context(), "SELECT sum_cop_task_num, max_processed_keys "+
-		"FROM information_schema.statements_summary WHERE query_sample_text = ?", query).Scan(&requests, &keys))
+		"FROM information_schema.statements_summary WHERE digest = ?", digest.String()).Scan(&requests, &keys))
 	return rows, requests, keys
 }
 

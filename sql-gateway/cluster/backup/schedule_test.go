@@ -195,7 +195,7 @@ func TestScheduleHidesCredentials(t *testing.T) {
 	var err error
 	r.location, err = objectstore.Open(url)
 	require.NoError(t, err)
-	r.exec("CREATE BACKUP SCHEDULE s TO '" + url + "' LOG EVERY 1 SECOND RETENTION 1 DAY")
+	r.exec("SET GLOBAL tidb_redact_log = OFF", "CREATE BACKUP SCHEDULE s TO '"+url+"' LOG EVERY 1 SECOND RETENTION 1 DAY")
 	r.awaitLog()
 	pairs, _ := r.restored()
 	summary := r.row("SELECT query_sample_text AS text FROM information_schema.statements_summary HAVING text LIKE 'CREATE BACKUP%'")

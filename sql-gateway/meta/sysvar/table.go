@@ -179,7 +179,7 @@ var effective = []*Definition{
 	onOff("slow_query_log", "ON").only(Global).also("tidb_enable_slow_log"),
 	onOff("tidb_enable_slow_log", "ON").only(Global).also("slow_query_log"),
 	onOff("tidb_enable_stmt_summary", "ON").only(Global),
-	oneOf("tidb_redact_log", "OFF", "OFF", "ON").only(Global),
+	oneOf("tidb_redact_log", "ON", "OFF", "ON").only(Global),
 	number("tidb_slow_log_threshold", 300, 0, YearSeconds).only(Global),
 
 	number("tidb_stmt_summary_max_sql_length", 4096, 0, 1<<31-1).only(Global),

@@ -210,7 +210,7 @@ func TestMaterializedViews(t *testing.T) {
 func TestViews(t *testing.T) {
 	run(t, "CREATE TABLE listed (id INT PRIMARY KEY)", 0)
 	t.Cleanup(func() { run(t, "DROP TABLE listed", 0) })
-	run(t, "SELECT 'counts'", 0)
+	run(t, "SELECT 'private' AS counts", 0)
 	for _, view := range []string{"cluster", "stores", "memory", "databases", "tables", "statements", "slow", "running", "jobs", "regions", "names",
 		"columnar", "matviews", "backups"} {
 		status, answer := ask(t, open, "/api/"+view, "", nil)
@@ -223,8 +223,9 @@ func TestViews(t *testing.T) {
 		}
 	}
 	_, statements := ask(t, open, "/api/statements", "", nil)
-	require.Contains(t, statements, "SELECT 'counts'")
-	require.NotContains(t, statements, "MEMORY_USAGE")
+	require.Contains(t, statements, "select ? as `counts`")
+	require.NotContains(t, statements, "private")
+	require.NotContains(t, strings.ToUpper(statements), "MEMORY_USAGE")
 	for _, path := range []string{"/api/load", "/api/heat?period=day"} {
 		status, answer := ask(t, open, path, "", nil)
 		require.Equal(t, http.StatusOK, status)

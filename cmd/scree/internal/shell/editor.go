@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/reeflective/readline"
@@ -171,10 +172,12 @@ func (h *history) Len() int { return len(h.statements) }
 // Dump returns all statements.
 func (h *history) Dump() any { return h.statements }
 
-// mayContainPassword reports whether a statement may contain a password and must be omitted from the history.
+// mayContainPassword reports whether a statement may contain a password or key, and must be omitted from the history.
 func mayContainPassword(text string) bool {
 	text = strings.ToLower(text)
-	return strings.Contains(text, "identified") || strings.Contains(text, "password") || objectstore.MentionsCredentials(text)
+	mentions := func(word string) bool { return strings.Contains(text, word) }
+	return slices.ContainsFunc([]string{"identified", "password", "_encrypt", "_decrypt"}, mentions) ||
+		objectstore.MentionsCredentials(text)
 }
 
 // DefaultHistoryFile returns the path of the history file in the user's home directory, or "" if there is no home directory.
