@@ -41,7 +41,7 @@ func (s *Store) serveTasks() {
 	s.opened(func() error { return errors.Join(client.Close(), dialer.Close()) })
 	locations := s.opts.BackupLocations
 	if s.opts.TLS == nil && !backuptask.IsLoopback(s.listener.Addr().String()) {
-		locations.S3.Restrict = true // callers on other machines are not authenticated
+		locations.S3.AllowUnlisted = false // callers on other machines are not authenticated
 	}
 	slots := runtime.GOMAXPROCS(0)
 	if !s.opts.Embedded {

@@ -39,6 +39,6 @@ func (c *Cluster) servePlans(o ClusterOptions) {
 // configuration.
 func (s *Store) filesPolicy() objectstore.Policy {
 	policy := s.opts.BackupLocations.S3
-	policy.Restrict = policy.Restrict || s.guard == nil && !backuptask.IsLoopback(s.listener.Addr().String())
+	policy.AllowUnlisted = policy.AllowUnlisted && (s.guard != nil || backuptask.IsLoopback(s.listener.Addr().String()))
 	return policy
 }

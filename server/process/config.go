@@ -189,7 +189,7 @@ func DefaultConfig() Config {
 		Server:       serverConfig{Labels: map[string]string{}, SnapIOMaxBytesPerSec: 100 << 20},
 		Security: securityConfig{
 			CertAllowedCN: []string{}, Clients: []authz.Client{}, Encryption: defaultEncryption(), InsecureListen: sqlserver.ListenWarn,
-			S3Endpoints: []string{},
+			S3Endpoints: []string{}, S3RestrictEndpoints: true,
 		},
 		Storage: storageConfig{
 			ReserveSpace: 1 << 30, APIVersion: 1, TTLCheckPollInterval: Duration(time.Hour), GCCPUPercent: 25,

@@ -35,14 +35,14 @@ type securityConfig struct {
 	SkipGrantTable bool `toml:"skip-grant-table"`
 	// InsecureListen is the policy when accounts without a password can connect from other hosts: refuse, warn or allow.
 	InsecureListen string `toml:"insecure-listen"`
-	// S3Endpoints lists the endpoints, besides the default one, to which statements may send the gateway's S3 credentials.
+	// S3Endpoints lists the endpoints, besides the default one, that statements may name.
 	S3Endpoints []string `toml:"s3-endpoints"`
 	// S3RestrictEndpoints refuses all other endpoints, even in URLs that have their own keys.
 	S3RestrictEndpoints bool `toml:"s3-restrict-endpoints"`
 }
 
 func (c *securityConfig) s3Policy() objectstore.Policy {
-	return objectstore.Policy{Endpoints: c.S3Endpoints, Restrict: c.S3RestrictEndpoints}
+	return objectstore.Policy{Endpoints: c.S3Endpoints, AllowUnlisted: !c.S3RestrictEndpoints}
 }
 
 // insecureListen lists the valid values of security.insecure-listen.

@@ -11,6 +11,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -57,7 +58,7 @@ func startCluster(t testing.TB) {
 	c := &testCluster{placement: nodes.Placement()}
 	g, err := sqlgateway.Start(nodes, sqlserver.Config{
 		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", SlowLog: insight.LogFile{Path: filepath.Join(dir, "slow.log")},
-		Files: serverFiles,
+		Files: serverFiles, S3: objectstore.Policy{AllowUnlisted: true},
 	}, func(client *sqlgateway.ClientConfig) {
 		c.flushes.Dialer, client.Dialer, client.FlushBytes = client.Dialer, &c.flushes, 32<<10
 	})

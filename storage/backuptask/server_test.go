@@ -102,7 +102,7 @@ func TestStoreChecksDirectoryAndProof(t *testing.T) {
 // A store sends no request to an endpoint that its policy refuses.
 func TestStoreChecksEndpoint(t *testing.T) {
 	listed, other := objectstoretest.Start(t), objectstoretest.Start(t)
-	w := startWorker(t, Locations{S3: objectstore.Policy{Endpoints: []string{listed.Endpoint()}, Restrict: true}})
+	w := startWorker(t, Locations{S3: objectstore.Policy{Endpoints: []string{listed.Endpoint()}}})
 	_, a := writeAccess(t, listed.URL("bucket/backup"))
 	require.Empty(t, refusal(t, w, a))
 	_, a = writeAccess(t, other.URL("bucket/backup"))

@@ -20,8 +20,9 @@ import (
 // Three processes serve an account that has only FILE and SELECT. One of them is killed during a query, and then has the view.
 func TestNodes(t *testing.T) {
 	t.Parallel()
-	c := deployment.Start(t, deployment.Recommended)
-	b := &bucket{world: &world{t: t}, s3: objectstoretest.Start(t), s: connect(t, c.Server(0).DB)}
+	s3 := objectstoretest.Start(t)
+	c := deployment.Start(t, deployment.Recommended, "--config", s3.Config(t))
+	b := &bucket{world: &world{t: t}, s3: s3, s: connect(t, c.Server(0).DB)}
 	b.s.do("USE test", "CREATE USER analyst", "GRANT FILE, SELECT ON *.* TO analyst")
 	b.fill()
 	require.NoError(t, os.WriteFile(filepath.Join(c.Files, "a.csv"), []byte(numbers(1, 3)), 0o600))

@@ -319,7 +319,7 @@ func testChangedFile(b *bucket) {
 // A store keeps to the endpoints of its own configuration, whatever the gateway allows.
 func TestRestrictedStores(t *testing.T) {
 	t.Parallel()
-	b := startBucket(t, testcluster.Options{Adjust: func(o *node.ClusterOptions) { o.BackupLocations.S3.Restrict = true }})
+	b := startBucket(t, testcluster.Options{Adjust: func(o *node.ClusterOptions) { o.BackupLocations.S3.AllowUnlisted = false }})
 	b.compare(joinQuery)
 	assert.Regexp(t, `parts:\{stores:0, gateway:3\}, repeated:"store \d+: .*endpoint is not allowed`, b.analyze(joinQuery))
 	b.withExchanges(func() { b.compare(shuffleQuery) })

@@ -18,7 +18,7 @@ import (
 func TestEncryptedRestoreAndEndpoints(t *testing.T) {
 	parallel(t, light, 3)
 	dir := t.TempDir()
-	key, backup, config := filepath.Join(dir, "key"), filepath.Join(dir, "backup"), filepath.Join(dir, "scree.toml")
+	key, backup := filepath.Join(dir, "key"), filepath.Join(dir, "backup")
 	require.NoError(t, os.WriteFile(key, []byte(strings.Repeat("0f", 32)), 0o600))
 	p := start(t, filepath.Join(dir, "data"), "--port-offset", freeOffset(t))
 	mustExec(t, p.open(t), "CREATE TABLE t (id INT)", "INSERT INTO t VALUES (7)")
@@ -27,9 +27,7 @@ func TestEncryptedRestoreAndEndpoints(t *testing.T) {
 	require.Equal(t, 0, p.stop(t))
 
 	listed, other := objectstoretest.Start(t), objectstoretest.Start(t)
-	text := "[security]\ns3-restrict-endpoints = true\ns3-endpoints = [\"" + listed.Endpoint() + "\"]\n"
-	require.NoError(t, os.WriteFile(config, []byte(text), 0o600))
-	db := start(t, filepath.Join(dir, "restored"), "--port-offset", freeOffset(t), "--config", config,
+	db := start(t, filepath.Join(dir, "restored"), "--port-offset", freeOffset(t), "--config", listed.Config(t),
 		"--restore", backup, "--key-file", key).open(t)
 	require.Equal(t, "7", queryString(t, db, "SELECT id FROM t"))
 	mustExec(t, db, "BACKUP TABLE t TO '"+listed.URL("bucket")+"'")

@@ -19,9 +19,10 @@ import (
 )
 
 // startThreeNodes starts a new cluster of nodes.
-func startThreeNodes(t *testing.T) (*nodeCluster, []*process) {
+func startThreeNodes(t *testing.T, flags ...string) (*nodeCluster, []*process) {
 	c := newNodeCluster(t)
 	c.flags = []string{"--join", strings.Join([]string{c.addr(2379, 0), c.addr(2379, 1), c.addr(2379, 2)}, ",")}
+	c.flags = append(c.flags, flags...)
 	nodes := []*process{c.launch(0), c.launch(1), c.launch(2)}
 	c.await(nodes...)
 	return c, nodes
@@ -73,8 +74,9 @@ func awaitRestorable(t *testing.T, db *sql.DB) (row scheduleRow) {
 // restored into three other running nodes, which all serve its rows, accounts and settings.
 func TestScheduledBackupOfNodes(t *testing.T) {
 	parallel(t, light, 50)
-	url := objectstoretest.Start(t).URL("bucket/shop")
-	c, nodes := startThreeNodes(t)
+	s3 := objectstoretest.Start(t)
+	url, config := s3.URL("bucket/shop"), s3.Config(t)
+	c, nodes := startThreeNodes(t, "--config", config)
 	db := nodes[0].open(t)
 	mustExec(t, db, "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v CHAR(36), KEY (v))", "INSERT INTO t (v) VALUES (UUID())",
 		"CREATE BACKUP SCHEDULE s TO '"+url+"' FULL EVERY 1 DAY LOG EVERY 1 SECOND RETENTION 1 DAY")
@@ -115,7 +117,7 @@ func TestScheduledBackupOfNodes(t *testing.T) {
 	require.Zero(t, code, stderr)
 	require.Equal(t, 1, strings.Count(out, "full backup of"), out)
 
-	_, nodes = startThreeNodes(t)
+	_, nodes = startThreeNodes(t, "--config", config)
 	_, stderr, code = scree(t, "restore", url, "--at", second.latest, "--pd", nodes[0].pd)
 	require.Zero(t, code, stderr)
 	for _, p := range nodes {

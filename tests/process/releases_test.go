@@ -83,6 +83,7 @@ type upgrade struct {
 	// pending is set if this release has a later cluster version than old, which it does from its first new feature on.
 	pending bool
 	backups string // the location of a schedule
+	config  string // the file that allows that location, or ""
 
 	phase        int
 	finalQueries []string // queries that must succeed after the upgrade
@@ -92,6 +93,9 @@ func (u *upgrade) start(release, role string, i int) *process {
 	flags := []string{"--port-offset", strconv.Itoa(u.port + i)}
 	if role != "pd" {
 		flags = append(flags, "--pd", u.pd.pd)
+	}
+	if u.config != "" {
+		flags = append(flags, "--config", u.config)
 	}
 	return startRelease(u.t, release, role, filepath.Join(u.dir, role+strconv.Itoa(i)), flags...)
 }

@@ -12,7 +12,8 @@ import (
 // This file has the steps of TestReleases that concern a backup schedule, which the gateways of both releases run in turn.
 
 func (u *upgrade) scheduleBackups() {
-	u.backups = objectstoretest.Start(u.t).URL("bucket/shop")
+	s3 := objectstoretest.Start(u.t)
+	u.backups, u.config = s3.URL("bucket/shop"), s3.Config(u.t)
 	mustExec(u.t, u.gateways[0].open(u.t), "CREATE BACKUP SCHEDULE s TO '"+u.backups+"' LOG EVERY 2 SECOND RETENTION 1 DAY")
 }
 

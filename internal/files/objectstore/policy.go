@@ -12,13 +12,14 @@ import (
 )
 
 // Policy restricts the S3 endpoints of URLs that come from the users of a server rather than from its operator. The zero value
-// sends the credentials of the process to its default endpoint only: that of the environment, of the shared files, or else AWS.
+// allows only the default endpoint of the process: that of the environment, of the shared files, or else AWS.
 type Policy struct {
-	// Endpoints lists further endpoints that may receive the credentials of the process. https://*.HOST allows requests with the
+	// Endpoints lists further endpoints, which get the credentials of the process too. https://*.HOST allows requests with the
 	// bucket in the host name.
 	Endpoints []string
-	// Restrict refuses all other endpoints, even for requests that do not use the credentials of the process.
-	Restrict bool
+	// AllowUnlisted admits all other endpoints for requests without the credentials of the process. Users can then make it contact
+	// any address.
+	AllowUnlisted bool
 }
 
 // ErrEndpoint means that a Policy refuses the endpoint of a URL.
@@ -39,7 +40,7 @@ func (p Policy) Open(location string) (Store, error) { return open(location, &p)
 
 // authorize returns the credentials to use for s, or ErrEndpoint.
 func (p Policy) authorize(s *service, creds *credentials.Credentials, fromURL bool) (*credentials.Credentials, error) {
-	if !p.Restrict && fromURL {
+	if p.AllowUnlisted && fromURL {
 		return creds, nil
 	}
 	fallback, err := defaultEndpoint()
@@ -56,7 +57,7 @@ func (p Policy) authorize(s *service, creds *credentials.Credentials, fromURL bo
 	}) {
 		return creds, nil
 	}
-	if p.Restrict {
+	if !p.AllowUnlisted {
 		return nil, fmt.Errorf("%w: %s", ErrEndpoint, target)
 	}
 	if !isAnonymous(creds) {

@@ -29,13 +29,13 @@ func TestPolicy(t *testing.T) {
 	}
 	t.Setenv("AWS_ENDPOINT_URL", "https://own.test")
 	p := Policy{Endpoints: []string{"http://listed.test:9000", "https://*.hosts.test"}}
-	for _, p.Restrict = range []bool{false, true} {
+	for _, p.AllowUnlisted = range []bool{false, true} {
 		check(p, true, "", "region=eu-west-1", "endpoint=OWN.test:443/", "endpoint=http://listed.test:9000",
 			"endpoint=hosts.test&force-path-style=false", "endpoint=own.test"+keys)
 		check(p, false, "endpoint=other.test", "endpoint=http://own.test", "endpoint=own.test:444", "endpoint=own.test.other.test",
 			"endpoint=https://own.test@other.test", "endpoint=http://listed.test", "force-path-style=false", "endpoint=a.hosts.test",
 			"endpoint=s3.amazonaws.com")
-		check(p, !p.Restrict, "endpoint=other.test"+keys)
+		check(p, p.AllowUnlisted, "endpoint=other.test"+keys)
 	}
 	t.Setenv("AWS_ENDPOINT_URL", "")
 	check(Policy{}, true, "", "force-path-style=false", "endpoint=s3.eu-central-1.amazonaws.com")
@@ -48,9 +48,9 @@ func TestPolicyWithoutCredentials(t *testing.T) {
 	objectstoretest.Start(t).Isolate(t)
 	other := objectstoretest.Start(t)
 	location := "s3://bucket?endpoint=" + other.Endpoint()
-	_, err := Policy{Restrict: true}.Open(location)
+	_, err := Policy{}.Open(location)
 	require.ErrorIs(t, err, ErrEndpoint)
-	s, err := Policy{}.Open(location)
+	s, err := Policy{AllowUnlisted: true}.Open(location)
 	require.NoError(t, err)
 	objectstoretest.SetCredentials(t)
 	_, err = s.Get(t.Context(), "a")
@@ -83,7 +83,7 @@ s3 =
 `), 0o600))
 	check := func(query, want string) {
 		t.Helper()
-		s, err := Policy{Endpoints: []string{"url.test"}, Restrict: true}.Open("s3://bucket?" + query)
+		s, err := Policy{Endpoints: []string{"url.test"}}.Open("s3://bucket?" + query)
 		require.NoError(t, err)
 		b := s.(*bucket)
 		require.Equal(t, want, b.client.Load().EndpointURL().String()+" "+b.client.Load().region)

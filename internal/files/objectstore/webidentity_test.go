@@ -75,7 +75,7 @@ func TestWebIdentity(t *testing.T) {
 		require.ErrorIs(t, getMissing(t), fs.ErrNotExist)
 	}
 	require.EqualValues(t, 1, sts.granted.Load(), "buckets share the keys")
-	_, err := Policy{}.Open("s3://bucket/dir?endpoint=http://127.0.0.1:1")
+	_, err := Policy{AllowUnlisted: true}.Open("s3://bucket/dir?endpoint=http://127.0.0.1:1")
 	require.ErrorIs(t, err, ErrEndpoint, "the keys are those of the process")
 }
 

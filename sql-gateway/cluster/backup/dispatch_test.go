@@ -44,7 +44,7 @@ type spreadCluster struct {
 }
 
 func newSpreadCluster(t *testing.T, stores int, dir string) *spreadCluster {
-	o := node.ClusterOptions{Stores: stores, BackupLocations: backuptask.Locations{Dir: dir}}
+	o := node.ClusterOptions{Stores: stores, BackupLocations: backuptask.Locations{Dir: dir, S3: anyEndpoint}}
 	c := &spreadCluster{kvCluster: startKVCluster(t, o)}
 	c.dispatch.Report = func(s backup.Summary) { c.summary = s }
 	return c

@@ -76,18 +76,21 @@ func (f serverFiles) Find(string) ([]tabular.File, error) { return nil, fs.ErrNo
 
 func newFixture(t *testing.T) *fixture { return startFixture(t, t.TempDir(), t.TempDir()) }
 
+// anyEndpoint admits the S3 servers that tests start after their cluster.
+var anyEndpoint = objectstore.Policy{AllowUnlisted: true}
+
 // startFixture starts the cluster in dataDir. Its backups are below dir.
 func startFixture(t *testing.T, dataDir, dir string) *fixture {
 	ctx := context.Background()
 	cluster, err := node.StartCluster(ctx, node.ClusterOptions{
-		Dir: dataDir, Stores: 1, BackupLocations: backuptask.Locations{Dir: dir},
+		Dir: dataDir, Stores: 1, BackupLocations: backuptask.Locations{Dir: dir, S3: anyEndpoint},
 	})
 	require.NoError(t, err)
 	stopCluster := sync.OnceFunc(func() { require.NoError(t, cluster.Close()) })
 	t.Cleanup(stopCluster)
 	require.NoError(t, cluster.WaitReady(ctx))
 	g, err := sqlgateway.Start(cluster, sqlserver.Config{
-		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", Files: serverFiles(dir),
+		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", Files: serverFiles(dir), S3: anyEndpoint,
 	})
 	require.NoError(t, err)
 	stopGateway := sync.OnceFunc(func() { require.NoError(t, g.Close()) })

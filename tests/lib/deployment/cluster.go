@@ -48,7 +48,7 @@ type Server struct {
 
 // Start starts a cluster, and waits until its regions have all replicas. When the test ends, its clients must have disconnected,
 // and all processes must be running and return to the level of resources that they have now.
-func Start(t *testing.T, config Config) *Cluster {
+func Start(t *testing.T, config Config, flags ...string) *Cluster {
 	t.Helper()
 	c, offset := &Cluster{Config: config, Files: t.TempDir()}, ports.Offset(t)
 	offsetOf := func(i int) int { return offset + 2*i } // a placement driver has two ports
@@ -56,6 +56,7 @@ func Start(t *testing.T, config Config) *Cluster {
 		if config.Binary {
 			args = append(args, "--default-collations", "binary")
 		}
+		args = append(args, flags...)
 		c.Servers = append(c.Servers, newServer(t, offsetOf(len(c.Servers)), append(args, "--secure-file-priv", c.Files)))
 	}
 	var founders []string

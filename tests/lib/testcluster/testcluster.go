@@ -20,6 +20,7 @@ import (
 
 	"github.com/scree-db/scree/coprocessor"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/raftstore"
@@ -69,6 +70,9 @@ type Options struct {
 // The placement driver's client is talkative, and logs to the process's standard error otherwise.
 var quiet = sync.OnceFunc(func() { zaplog.ReplaceGlobals(slog.New(slog.DiscardHandler)) })
 
+// anyEndpoint admits the S3 servers that tests start after their cluster.
+var anyEndpoint = objectstore.Policy{AllowUnlisted: true}
+
 // Cluster is a running cluster.
 type Cluster struct {
 	t       testing.TB
@@ -98,6 +102,7 @@ func Start(t testing.TB, o Options) *Cluster {
 		Access: o.Access, Plans: sqlgateway.CompilePlans, Functions: sqlgateway.Functions, Backfill: o.Backfill,
 		Files:       sqlgateway.ScanFiles,
 		Coprocessor: coprocessor.Options{Memory: cmp.Or(o.StoreMemory, o.Memory), Columnar: replicas.Options{RowsMin: o.ColumnsRowsMin}}}
+	options.BackupLocations.S3 = anyEndpoint
 	if o.Adjust != nil {
 		o.Adjust(&options)
 	}
@@ -113,7 +118,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	}
 	g, err := sqlgateway.Start(nodes, sqlserver.Config{
 		Addr: "127.0.0.1:0", Version: "test", GatewayID: "test", GCTick: o.GCTick, Changes: o.Changes, Memory: o.Memory,
-		LocalBackfill: o.LocalBackfill, LogBin: o.LogBin, Files: files,
+		LocalBackfill: o.LocalBackfill, LogBin: o.LogBin, Files: files, S3: anyEndpoint,
 	})
 	require.NoError(t, err)
 	c := &Cluster{t: t, options: options, Nodes: nodes, Client: g.Client, Etcd: g.Config.Etcd, Gateway: g.SQL, gateway: g, files: files}
@@ -151,6 +156,7 @@ func (c *Cluster) StartRemote(id string, adjust ...func(*sqlgateway.ClientConfig
 		client.Dialer, client.LocalStore = dialer, kvclient.LocalStore{}
 	}
 	cfg := sqlserver.Config{Addr: "127.0.0.1:0", Version: "test", GatewayID: id, Memory: executor.NewMemory(0), Files: c.files}
+	cfg.S3 = anyEndpoint
 	g, err := sqlgateway.Start(c.Nodes, cfg, slices.Insert(adjust, 0, remote)...)
 	require.NoError(c.t, err)
 	db, err = sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/test?multiStatements=true", g.SQL.Addr()))

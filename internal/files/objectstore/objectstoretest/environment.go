@@ -1,7 +1,9 @@
 package objectstoretest
 
 import (
+	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -23,4 +25,13 @@ func SetCredentials(t testing.TB) {
 	t.Setenv("AWS_ACCESS_KEY_ID", AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", SecretKey)
 	t.Setenv("AWS_SESSION_TOKEN", "test-token")
+}
+
+// Config writes a configuration file that lets a process contact s, and returns its path.
+func (s *Server) Config(t testing.TB) string {
+	path := filepath.Join(t.TempDir(), "scree.toml")
+	if err := os.WriteFile(path, fmt.Appendf(nil, "security.s3-endpoints = [%q]\n", s.Endpoint()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
