@@ -15,6 +15,7 @@ import (
 
 	"github.com/scree-db/scree/executor/spill"
 	"github.com/scree-db/scree/internal/files/objectstore/objectstoretest"
+	"github.com/scree-db/scree/server/sqlgateway"
 )
 
 // exportDir is a serverfiles.Directory that can only be written.
@@ -214,4 +215,29 @@ func TestCopyToS3(t *testing.T) {
 	shown += strings.Join(lines(t, c, "select query_sample_text from information_schema.statements_summary"), "\n")
 	require.Contains(t, shown, "create procedure p() copy t to 's3://data/a.csv?access-key=<secret>")
 	require.NotContains(t, shown, objectstoretest.SecretKey)
+}
+
+// FILE_READ reads exports in every way, and cannot write them. Whoever may grant FILE may grant it.
+func TestFileReadOnlyReads(t *testing.T) {
+	parallel(t)
+	root, _, exports := exportGateway(t)
+	dir, err := sqlgateway.OpenFiles(exports.path)
+	require.NoError(t, err)
+	defer func() { require.NoError(t, dir.Close()) }()
+	do(t, root, "create table test.r (a int)", "copy (select 1 a) to 'r.csv'",
+		"create user reader", "grant all on test.* to reader", "grant file_read on *.* to reader")
+	cfg := serverOf(t).cfg
+	cfg.GatewayID, cfg.SlowLog.Path, cfg.Spill, cfg.Files = "reader", "", spill.NewDir(new(spill.MemFS), "", 0), dir
+	c := mustLogin(t, startGateway(t, cfg), "reader", "", "test")
+	do(t, c, "import into r from 'r.csv' with skip_rows = 1", "load data infile 'r.csv' into table r ignore 1 lines",
+		"insert into r select * from read_csv('r.csv')")
+	require.Equal(t, []string{"1", "1", "1"}, lines(t, c, "select * from r"))
+	refused(t, c, mysql.ErrSpecificAccessDenied, "FILE", "copy r to 'r.csv' (overwrite)")
+	refused(t, c, mysql.ErrSpecificAccessDenied, "", "grant file_read on *.* to reader")
+
+	do(t, root, "grant all on *.* to reader")
+	require.Equal(t, []string{"GRANT ALL PRIVILEGES ON *.* TO `reader`@`%`", "GRANT FILE_READ ON *.* TO `reader`@`%`"},
+		lines(t, c, "show grants")[:2])
+	do(t, root, "revoke all on *.* from reader")
+	refused(t, c, mysql.ErrSpecificAccessDenied, "FILE_READ", "select * from read_csv('r.csv')")
 }

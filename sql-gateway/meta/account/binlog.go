@@ -10,7 +10,7 @@ import (
 )
 
 // unknownToMySQL lists the dynamic privileges that would stop replication on a MySQL 9 replica.
-var unknownToMySQL = []string{"DASHBOARD_CLIENT", "PLACEMENT_ADMIN", "RESTORE_ADMIN", "SET_USER_ID"}
+var unknownToMySQL = []string{"DASHBOARD_CLIENT", FileRead, "PLACEMENT_ADMIN", "RESTORE_ADMIN", "SET_USER_ID"}
 
 // Logged returns the binary log form of a statement that the draft has executed. As in MySQL, passwords are replaced by their
 // hashes. Options that MySQL does not support are removed, and such privileges are put in a comment.

@@ -92,7 +92,7 @@ func (g *Grant) read(p *ast.PrivElem, limit Privileges) error {
 }
 
 func (g *Grant) readDynamic(name string) error {
-	if !slices.Contains(dynamic, name) {
+	if !slices.Contains(dynamic, name) && name != FileRead {
 		return sqlerr.Errorf(codeUnknownDynamic, "Dynamic privilege '%s' is not registered with the server.", name)
 	}
 	if g.DB != "" {
@@ -247,6 +247,9 @@ func (a *Account) revoke(g *Grant) error {
 		db.Privileges &^= g.Privileges
 	default:
 		a.Global &^= g.Privileges
+		if g.all {
+			clear(a.Dynamic)
+		}
 		for _, name := range g.Dynamic {
 			delete(a.Dynamic, name)
 		}
@@ -291,7 +294,8 @@ func (g *Grants) normalize() {
 // OPTION. If it lacks a dynamic privilege or that privilege's GRANT OPTION, name is that privilege.
 func (a *Access) Withholds(g *Grant) (missing Privileges, name string) {
 	for _, name := range g.Dynamic {
-		if _, option := a.hasDynamic(name); !option {
+		implied := name == FileRead && a.global&(File|GrantOption) == File|GrantOption
+		if _, option := a.hasDynamic(name); !option && !implied {
 			return GrantOption, name
 		}
 	}

@@ -157,6 +157,10 @@ const (
 	SystemUser            = "SYSTEM_USER"
 )
 
+// FileRead is the part of File that only reads. It is no part of ALL PRIVILEGES, which has File, so that accounts of earlier
+// releases still have all privileges.
+const FileRead = "FILE_READ"
+
 // dynamic lists MySQL's dynamic privileges, and those that TiDB adds.
 var dynamic = strings.Fields(`
 	APPLICATION_PASSWORD_ADMIN AUDIT_ADMIN BACKUP_ADMIN BINLOG_ADMIN BINLOG_ENCRYPTION_ADMIN CLONE_ADMIN CONNECTION_ADMIN
@@ -166,5 +170,5 @@ var dynamic = strings.Fields(`
 	ROLE_ADMIN SERVICE_CONNECTION_ADMIN SESSION_VARIABLES_ADMIN SET_USER_ID SHOW_ROUTINE
 	SYSTEM_USER SYSTEM_VARIABLES_ADMIN TABLE_ENCRYPTION_ADMIN XA_RECOVER_ADMIN`)
 
-// DynamicNames returns the names of all dynamic privileges.
+// DynamicNames returns the dynamic privileges of ALL PRIVILEGES.
 func DynamicNames() []string { return slices.Clone(dynamic) }

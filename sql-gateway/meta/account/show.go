@@ -58,16 +58,18 @@ func (s *Set) ShowGrants(name Name, using []Name) []string {
 }
 
 // showGlobal formats the global grants: one line for static privileges, and up to two for dynamic ones, with and without GRANT
-// OPTION. If all of them are granted, it returns a single ALL PRIVILEGES line.
+// OPTION. ALL PRIVILEGES replaces the names that it covers.
 func showGlobal(g *Grants, to string, option func(Privileges) string) []string {
 	byOption := map[bool][]string{}
 	for _, name := range slices.Sorted(maps.Keys(g.Dynamic)) {
 		byOption[g.Dynamic[name]] = append(byOption[g.Dynamic[name]], name)
 	}
-	if g.Global&onServer == onServer && len(byOption[g.Global&GrantOption != 0]) == len(dynamic) {
-		return []string{"GRANT ALL PRIVILEGES ON *.*" + to + option(g.Global)}
+	privileges, withOption := g.Global.show(0), g.Global&GrantOption != 0
+	beyondAll := slices.DeleteFunc(slices.Clone(byOption[withOption]), func(name string) bool { return name != FileRead })
+	if g.Global&onServer == onServer && len(byOption[withOption])-len(beyondAll) == len(dynamic) {
+		privileges, byOption[withOption] = "ALL PRIVILEGES", beyondAll
 	}
-	out := []string{"GRANT " + g.Global.show(0) + " ON *.*" + to + option(g.Global)}
+	out := []string{"GRANT " + privileges + " ON *.*" + to + option(g.Global)}
 	if names := byOption[false]; len(names) > 0 {
 		out = append(out, "GRANT "+strings.Join(names, ",")+" ON *.*"+to)
 	}

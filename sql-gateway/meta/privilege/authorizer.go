@@ -114,8 +114,8 @@ func (a *Authorizer) definer(name string) *Authorizer {
 
 // check tests u against the authorizer's own account.
 func (a *Authorizer) check(u *Use) error {
-	if u.Files && !a.access.Has(account.File) {
-		return Lacks("FILE")
+	if u.Files && !a.access.Has(account.File, account.FileRead) {
+		return Lacks("FILE or FILE_READ")
 	}
 	if u.Files || u.Private || u.Rule <= WholeTable && u.Need&^a.access.Global() == 0 {
 		return nil

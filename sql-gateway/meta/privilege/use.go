@@ -13,7 +13,7 @@ import (
 type Use struct {
 	// DB and Table are empty if the use only enters View, whose definer must exist, or if it is of Files.
 	DB, Table string
-	// Files is set for a table function that reads files. It needs the FILE privilege.
+	// Files is set for a table function that reads files. It needs FILE or FILE_READ.
 	Files bool
 	// Column is empty for a use of the table itself.
 	Column string
