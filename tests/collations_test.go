@@ -24,7 +24,7 @@ const collationOwner = "sql-gateway/planner/scalar/origin.go"
 // collationExceptions lists the other declarations that name a collation of text, with the reason for each.
 var collationExceptions = []string{
 	"planner/scalar.FromParserType", // completes a type that the parser has left without one; casts then ask CollationOf
-	"planner/bind.definition",       // an expression without a recorded collation is utf8mb4_bin: a stored format
+	"planner/bind.useRulesOf",       // an expression without a recorded collation is utf8mb4_bin: a stored format
 	"planner/bind.exprCollation",    // the same
 	"exec/ddl.collationOverride",    // the default of a table's or a column's character set
 	"exec/ddl.recollateSystemText",  // the same, for a column that copies one of a system table

@@ -34,7 +34,8 @@ func Supersedes(flags uint64) bool {
 
 // ForStores returns the data to send for plan, whose encoding is data. finalized says whether all stores know both collations.
 func ForStores(plan *tipb.DAGRequest, data []byte, finalized bool) ([]byte, error) {
-	if plan.Flags&FlagCurrentCollations != 0 || !mayHave(data, value.Superseded0900) && !(finalized && mayHave(data, value.Current0900)) {
+	if plan.Flags&FlagCurrentCollations != 0 ||
+		!mayHave(data, value.Superseded0900) && (!finalized || !mayHave(data, value.Current0900)) {
 		return data, nil
 	}
 	own := new(tipb.DAGRequest) // plan shares its types

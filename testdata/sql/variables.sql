@@ -128,3 +128,9 @@ SELECT z, d FROM shown UNION ALL SELECT t, t FROM shown ORDER BY 1;
 sum	sum
 00042	0001.50
 text	text
+
+# MySQL runs an assignment in a join condition for each pair of rows that its own join order forms.
+ours
+SELECT COUNT(*) FROM shown a JOIN shown b ON a.z = b.z AND (@n := @n + 1) <= 1;
+----
+ERROR 1235

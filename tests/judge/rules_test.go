@@ -18,7 +18,7 @@ import (
 
 // TestRulesKeepTheirResults fails when something that stored data depends on changes without a new version of the rules: a function
 // or operator of generated columns, indexes and checks, a collation, the placement of rows in partitions, the words of full-text
-// indexes, or what Go decides. It compares digests of their results with testdata/rules/VERSION.txt. To add new entries to that file,
+// indexes, or what Go decides. It compares digests of their results with testdata/rules/VERSION.txt. To add entries to that file,
 // or to create it for a new version:
 //
 //	go test ./tests/judge -run TestRulesKeepTheirResults -record

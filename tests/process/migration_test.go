@@ -112,5 +112,6 @@ func checkMigrated(t *testing.T, p *process) {
 	} {
 		require.Equal(t, want, queryString(t, db, query), query)
 	}
-	mustExec(t, db, "ADMIN CHECK TABLE eight.tickets, eight.codes, eight.words, eight.uses, eight.hashed, eight.ranged, eight.same_stage")
+	mustExec(t, db, "ADMIN CHECK TABLE eight.tickets, eight.codes, eight.words, eight.uses, eight.hashed, eight.ranged",
+		"ADMIN CHECK TABLE eight.same_stage, eight.same_letter")
 }

@@ -53,7 +53,8 @@ func TestOneMeaning(t *testing.T) {
 	}
 }
 
-// compareInTable reports whether a table may have the expression e, and a query computes it for all rows. create makes the table corner.
+// compareInTable reports whether a table may have the expression e, and a query computes it for all rows.
+// create makes the table corner.
 func compareInTable(t *testing.T, conn *sql.Conn, create, e string) bool {
 	if _, err := sqltest.Read(conn.QueryContext(t.Context(), "SELECT "+e+" FROM corner")); err != nil {
 		return false
@@ -75,7 +76,8 @@ func compareInTable(t *testing.T, conn *sql.Conn, create, e string) bool {
 	}
 	want := sqltest.Query(t, conn, "SELECT id, want FROM computed WHERE want >= '' ORDER BY id").Lines(" ", "NULL")
 	for _, query := range []string{
-		"SELECT id, v FROM computed IGNORE INDEX (by_v, by_e) WHERE v >= ''", "SELECT id, v FROM computed FORCE INDEX (by_v) WHERE v >= ''",
+		"SELECT id, v FROM computed IGNORE INDEX (by_v, by_e) WHERE v >= ''",
+		"SELECT id, v FROM computed FORCE INDEX (by_v) WHERE v >= ''",
 		"SELECT id, s FROM computed WHERE s >= ''", "SELECT id, d FROM computed WHERE d >= ''",
 		"SELECT id, " + e + " FROM computed FORCE INDEX (by_e) WHERE " + e + " >= ''",
 	} {

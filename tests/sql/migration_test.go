@@ -106,7 +106,8 @@ func TestMigrationRebuildsIndexes(t *testing.T) {
 	m.exec(`CREATE TABLE t (id INT PRIMARY KEY, n INT, v INT AS (ABS(n)), s INT AS (ABS(n + 1)) STORED, same INT AS (n * 2) STORED,
 		KEY by_v (v), KEY by_e ((ABS(n - 1))), KEY by_s (s), KEY by_same (same), KEY by_n (n))`,
 		"SET cte_max_recursion_depth = 20000",
-		"INSERT INTO t (id, n) WITH RECURSIVE r (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r WHERE i < 10000) SELECT i, i % 10 - 5 FROM r",
+		"INSERT INTO t (id, n) WITH RECURSIVE r (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r WHERE i < 10000) "+
+			"SELECT i, i % 10 - 5 FROM r",
 		"CREATE TABLE a (id INT PRIMARY KEY, n INT, KEY by_member ((CAST(JSON_ARRAY(ABS(n)) AS SIGNED ARRAY))))",
 		"INSERT INTO a VALUES (1, -5), (2, 5)")
 	m.correct("t")
@@ -189,7 +190,7 @@ func TestMigrationReportsViolations(t *testing.T) {
 	require.Equal(t, "2, 3", m.rows("SELECT id FROM u WHERE SIGN(n) = 1 ORDER BY id"))
 	require.Equal(t, "1, 5", m.rows("SELECT n FROM p WHERE v = 1 ORDER BY n"))
 	require.Equal(t, "1", m.rows("SELECT id FROM c FORCE INDEX (k) WHERE n + 1 = 0"))
-	require.True(t, m.usesIndex("SELECT id FROM c FORCE INDEX (k) WHERE n + 1 = 0", "k"), "a violated check does not hold up the index")
+	require.True(t, m.usesIndex("SELECT id FROM c FORCE INDEX (k) WHERE n + 1 = 0", "k"), "despite the violated check")
 
 	m.exec("DELETE FROM u WHERE id = 3", "DELETE FROM c WHERE id = 1", "ALTER TABLE p ADD PARTITION (PARTITION minus VALUES IN (-1))")
 	m.runner.Now = func() time.Time { return time.Now().Add(time.Hour) }
@@ -226,7 +227,8 @@ func TestMigrationFromFrozenRules(t *testing.T) {
 // Release 0.4.0 gave an index on a JSON_VALUE without a length 20 characters.
 func TestMigrationSizesJSONKeys(t *testing.T) {
 	m := startMigrating(t)
-	m.exec("CREATE TABLE t (j JSON, UNIQUE KEY k ((JSON_VALUE(j, '$.a' RETURNING CHAR(20)))))", `INSERT INTO t VALUES ('{"a": "short"}')`)
+	m.exec("CREATE TABLE t (j JSON, UNIQUE KEY k ((JSON_VALUE(j, '$.a' RETURNING CHAR(20)))))",
+		`INSERT INTO t VALUES ('{"a": "short"}')`)
 	m.edit("t", func(t *schema.Table) {
 		t.Rules, t.Columns[1].Generated = schema.UnknownRules, &schema.Generated{
 			Expr: "json_value(`j`,'$.a',cast(NULL as char),'null',NULL,'null',NULL)",

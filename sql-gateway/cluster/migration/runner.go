@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// Runner runs the migrations of a cluster, one at a time. Each gateway has one, and an election decides which of them acts. That only
+// Runner runs the migrations of a cluster, one at a time. Each gateway has one, and an election decides which one acts. That only
 // saves work: the catalog refuses a migration of a table that has changed.
 type Runner struct {
 	Catalog *catalog.Catalog
@@ -111,7 +111,7 @@ func (r *Runner) Pass(ctx context.Context) error {
 	return nil
 }
 
-// waiting returns the tables whose next attempt is not due yet, and reports whether that of another one is. ALTER TABLE, which clears
+// waiting returns the tables whose retry is not due yet, and reports whether that of another one is. ALTER TABLE, which clears
 // the error, ends the wait.
 func (r *Runner) waiting() (ids map[int64]bool, isRetryDue bool) {
 	if len(r.retries) == 0 {

@@ -39,7 +39,7 @@ var errSharedRows = errors.New("CREATE TABLE ... SELECT of 0.3.0 or earlier has 
 	"create them again from their sources, and drop the old ones last")
 
 // assignPartitionIDs copies a table whose partitions share their keys. If several tables share them, some have overwritten rows of
-// the others, and nothing tells whose a row is.
+// the others, and a row does not record its table.
 func assignPartitionIDs(s *schema.Snapshot, t *schema.Table) (*catalog.Migration, error) {
 	if !t.LacksPartitionIDs() {
 		return nil, nil

@@ -14,7 +14,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 )
 
-// This file deals with data that earlier rules have computed; see schema.Rules. A writer derives a row's keys from its values, so it
+// This file handles data that earlier rules have computed; see schema.Rules. A writer derives a row's keys from its values, so it
 // cannot change a row that is stored under other keys.
 
 func (tg *target) errOutdated(what string) error {
@@ -22,7 +22,7 @@ func (tg *target) errOutdated(what string) error {
 		tg.table.DB, tg.table.Name, what)
 }
 
-// refuseOutdated fails if the row of a conflict no longer has the key, which an outdated index holds for it. REPLACE would delete an
+// refuseOutdated fails if the row of a conflict no longer has the key, which an outdated index has for it. REPLACE would delete an
 // unrelated row, and INSERT IGNORE would drop a valid one.
 func (l *lookup) refuseOutdated(c *conflict) error {
 	if !l.tg.table.HasOutdatedRules() {
@@ -58,7 +58,7 @@ func (tg *target) refuseMisplaced(ctx context.Context, r matchedRow) error {
 const compareRows = 256
 
 // CompareRows evaluates the expressions of t for all its rows. It returns the offsets of the stored generated columns that have
-// another value in some row, and fails with 3819 if a row violates a CHECK constraint. It skips checks that depend on the time zone.
+// another value in some row, and fails with 3819 if a row violates a CHECK constraint. It skips checks that depend on the zone.
 func CompareRows(ctx context.Context, env *Env, t *schema.Table) (differing []int, err error) {
 	tg, err := newTarget(env.InZone(time.UTC), t)
 	if err != nil || tg.rules == nil {

@@ -30,13 +30,13 @@ type Migration struct {
 // ErrKeysChange ends a job with Job.Compared.
 var ErrKeysChange = errors.New("the keys of a row change, so a further job writes them again")
 
-// migrationLockWait bounds the first wait for the table, so that an open transaction does not hold up the migrations of other tables.
+// migrationLockWait bounds the first wait for the table, so that an open transaction does not hold up other migrations.
 const migrationLockWait = 5 * time.Second
 
 // ErrTableChanged reports that a migration was derived from a definition that has since been changed or dropped.
 var ErrTableChanged = errors.New("the table has changed")
 
-// Migrate applies m, which was derived from old, as an online schema change. If it fails, the table stays as it was. If this gateway
+// Migrate applies m, derived from old, as an online schema change. If it fails, the table stays as it was. If this gateway
 // ends, another one completes it.
 func (c *Catalog) Migrate(ctx context.Context, old *schema.Table, m *Migration) error {
 	if invariants.Enabled && (m.Table == old || m.Table.ID != old.ID) {

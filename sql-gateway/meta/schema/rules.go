@@ -37,7 +37,8 @@ func (t *Table) HasOutdatedRules() bool { return t.Rules < oldestRules && t.Comp
 
 // IsOutdated reports whether ix may lack rows or have them under wrong keys. Writers maintain such an index, but no query reads it.
 func (t *Table) IsOutdated(ix *Index) bool {
-	return t.Rules < oldestRules && slices.ContainsFunc(ix.Columns, func(p IndexColumn) bool { return t.Columns[p.Offset].IsVirtual() })
+	isVirtual := func(p IndexColumn) bool { return t.Columns[p.Offset].IsVirtual() }
+	return t.Rules < oldestRules && slices.ContainsFunc(ix.Columns, isVirtual)
 }
 
 // HasOutdatedPartitions reports whether rows may be in the wrong partition. Queries find them, because they never prune by a

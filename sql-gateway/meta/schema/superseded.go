@@ -13,7 +13,7 @@ import (
 // IsSuperseded reports whether the column has the superseded collation.
 func (c *Column) IsSuperseded() bool { return c.Type.GetCollate() == value.Superseded0900 }
 
-// HasSupersededCollation reports whether the table has such a column. Those of a view do not count, as they only describe its query.
+// HasSupersededCollation reports whether the table has such a column. Those of a view only describe its query, and do not count.
 func (t *Table) HasSupersededCollation() bool {
 	return t.View == nil && t.anyColumn((*Column).IsSuperseded)
 }

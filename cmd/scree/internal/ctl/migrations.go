@@ -21,7 +21,7 @@ const (
 	listTimeout = 30 * time.Second
 )
 
-// migrations notifies of each table that needs a migration, and returns their number. It first waits up to the given time until only
+// migrations notifies of each table that needs a migration, and returns their number. It first waits, at most for wait, until only
 // tables remain whose migration has failed. The result is "unknown" if the schema cannot be read, as while stores are down.
 func (a *Admin) migrations(ctx context.Context, version feature.Version, wait time.Duration) any {
 	for deadline := time.Now().Add(wait); ; {
