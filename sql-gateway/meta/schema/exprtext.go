@@ -419,8 +419,8 @@ var (
 	sessionFunctions = setOf("version", "found_rows", "row_count", "last_insert_id", "sleep", "benchmark", "get_lock", "release_lock",
 		"release_all_locks", "is_free_lock", "is_used_lock", "load_file", "name_const", "master_pos_wait", "source_pos_wait")
 	nondeterministicFunctions = setOf("now", "curdate", "curtime", "sysdate", "utc_date", "utc_time", "utc_timestamp",
-		"unix_timestamp", "rand", "uuid", "uuid_short", "random_bytes", "user", "current_user", "current_role",
-		"current_resource_group", "database", "connection_id", "statement_digest", "statement_digest_text")
+		"unix_timestamp", "rand", "uuid", "uuid_short", "uuid_v4", "uuid_v7", "random_bytes", "user", "current_user",
+		"current_role", "current_resource_group", "database", "connection_id", "statement_digest", "statement_digest_text")
 )
 
 func setOf(names ...string) map[string]bool {
