@@ -82,7 +82,7 @@ const (
 	// FlagMySQLErrors extends TiKV's protocol: functions raise MySQL's warnings and errors where TiKV raises none or different
 	// ones. It also changes a result of LPAD and RPAD; executor/expr/dialect.go has the list.
 	FlagMySQLErrors = 1 << 31
-	// Bits 32 and 33 belong to package executor, and bits 34 to 63 to executor/optimization.
+	// Bit 29 is FlagCurrentCollations. Bits 30, 32 and 33 belong to package executor, and 34 to 63 to executor/optimization.
 )
 
 // The bits of tipb.DAGRequest.sql_mode that the evaluation of expressions depends on.

@@ -17,7 +17,7 @@ import (
 // means, so stores need not agree with gateways on the moment of the finalization.
 
 // FlagCurrentCollations cancels the effect of FlagMySQLErrors on Supersedes. All gateways set the latter.
-const FlagCurrentCollations = 1 << 30
+const FlagCurrentCollations = 1 << 29
 
 // GatewayFlags returns the flags that all statements of a gateway have.
 func GatewayFlags(finalized bool) uint64 {
