@@ -116,3 +116,17 @@ ERROR 1048
 ERROR 1048
 1	1	\N
 2	2	\N
+
+# A NOT NULL generated column is checked after the triggers.
+sql
+CREATE TABLE plus (a INT PRIMARY KEY, b INT, v INT AS (b + 1) NOT NULL, s INT AS (b + 2) STORED NOT NULL);
+CREATE TRIGGER plus_insert BEFORE INSERT ON plus FOR EACH ROW SET NEW.b = IF(NEW.a = 1, 5, NEW.b);
+CREATE TRIGGER plus_update BEFORE UPDATE ON plus FOR EACH ROW SET NEW.b = NEW.b + 1;
+INSERT INTO plus (a, b) VALUES (1, NULL);
+INSERT INTO plus (a, b) VALUES (2, NULL);
+UPDATE plus SET b = NULL;
+SELECT * FROM plus;
+----
+ERROR 1048
+ERROR 1048
+1	5	6	7
