@@ -83,8 +83,12 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	return s.runEtcd(cfg)
 }
 
-// runEtcd starts etcd with the HTTP routes of the client port. etcd cannot wrap its own routes in a guard, so they are hidden by
-// two patterns that match every path, and served again behind it.
+// etcdPaths are the HTTP routes that etcd has on the client port. With TLS, the same multiplexer serves gRPC, so one pattern for
+// all paths would hide that.
+var etcdPaths = []string{"/debug/", "/version", "/metrics", "/health", "/livez", "/livez/", "/readyz", "/readyz/"}
+
+// runEtcd starts etcd with the HTTP routes of the client port. etcd cannot wrap its own routes in a guard, so they are hidden, and
+// served again behind it.
 func (s *Server) runEtcd(cfg *embed.Config) error {
 	routes, api := http.NewServeMux(), s.api(s.o.Guard)
 	for _, path := range []string{apiPrefix, readyPath, stopcheck.Path} {
@@ -92,7 +96,10 @@ func (s *Server) runEtcd(cfg *embed.Config) error {
 	}
 	routes.Handle(mux.Path, s.muxHandler())
 	guarded := s.o.protect(routes)
-	cfg.UserHandlers = map[string]http.Handler{"/{first}": guarded, "/{first}/": guarded}
+	cfg.UserHandlers = make(map[string]http.Handler)
+	for _, path := range append([]string{apiPrefix, readyPath, stopcheck.Path, mux.Path}, etcdPaths...) {
+		cfg.UserHandlers[path] = guarded
+	}
 	e, err := embed.StartEtcd(cfg)
 	if err != nil {
 		return fmt.Errorf("start etcd: %w", err)

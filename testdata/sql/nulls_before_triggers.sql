@@ -125,8 +125,12 @@ CREATE TRIGGER plus_update BEFORE UPDATE ON plus FOR EACH ROW SET NEW.b = NEW.b 
 INSERT INTO plus (a, b) VALUES (1, NULL);
 INSERT INTO plus (a, b) VALUES (2, NULL);
 UPDATE plus SET b = NULL;
-SELECT * FROM plus;
+SELECT * FROM plus
 ----
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 0 rows affected
+OK, 1 rows affected
 ERROR 1048
 ERROR 1048
 1	5	6	7
