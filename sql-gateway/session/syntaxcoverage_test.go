@@ -234,6 +234,7 @@ var variableExceptions = map[string]string{
 	"have_openssl":                    "it shows whether the gateway has a certificate",
 	"have_ssl":                        "it shows whether the gateway has a certificate",
 	"delay_key_write":                 "the code refers to the table option",
+	"innodb_version":                  "it shows the version of MySQL that Scree follows",
 	"ssl_cipher":                      "the code refers to a column of mysql.user",
 	"tls_version":                     "it shows whether the gateway has a certificate",
 	"tidb_skip_isolation_level_check": "package transaction reads it",

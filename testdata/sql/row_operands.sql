@@ -62,12 +62,12 @@ OK, 0 rows affected
 1
 2
 
-# In a table's definition, IN compares numbers, so that stored values stay valid.
+# A table's definition has the same IN.
 ours
 CREATE TABLE computed (e ENUM('a', 'b'), listed INT AS ((e, 1) IN ((2, 1), (9, 9))));
 INSERT INTO computed (e) VALUES ('b');
-SELECT listed FROM computed;
+SELECT listed, (e, 1) IN ((2, 1), (9, 9)) FROM computed;
 ----
 OK, 0 rows affected
 OK, 1 rows affected
-1
+0	0
