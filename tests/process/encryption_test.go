@@ -118,7 +118,7 @@ const secretRows = 16 << 10
 func loadSecrets(t *testing.T, p *process) {
 	db := p.open(t)
 	mustExec(t, db, "CREATE USER falconer IDENTIFIED BY 'gyrfalco'",
-		"CREATE TABLE kestrels (id VARCHAR(40) PRIMARY KEY CLUSTERED, plumages VARCHAR(2000))")
+		"CREATE TABLE kestrels (id VARCHAR(40) COLLATE utf8mb4_bin PRIMARY KEY CLUSTERED, plumages VARCHAR(2000))")
 	const atOnce = 1024
 	rng := rand.NewChaCha8([32]byte{}) // incompressible, because regions split by compressed size
 	filler := make([]byte, 500)

@@ -175,6 +175,16 @@ func (u *upgrade) stopAndStart() {
 	u.verify(u.gateways[0])
 }
 
+// requireOldCollation expects the weights of 0.8.0 from the stores, also for a cached plan.
+func (u *upgrade) requireOldCollation(gateway *process) {
+	db := gateway.open(u.t)
+	db.SetMaxOpenConns(1)
+	for range 4 {
+		require.Equal(u.t, "2", queryString(u.t, db, "SELECT COUNT(*) FROM word WHERE s = 'cella'"))
+	}
+	require.Equal(u.t, "1", queryString(u.t, db, "SELECT @@last_plan_from_cache"))
+}
+
 // roll upgrades from the last release.
 func (u *upgrade) roll() {
 	u.scheduleBackups()
@@ -182,9 +192,15 @@ func (u *upgrade) roll() {
 	u.writer = startSteadyWriter(u.t, u.gateways[0].open(u.t))
 
 	current := launch.Scree(u.t)
+	mustExec(u.t, u.gateways[0].open(u.t), "CREATE TABLE word (id INT PRIMARY KEY, s VARCHAR(9) COLLATE utf8mb4_0900_ai_ci)",
+		"INSERT INTO word VALUES (1, 'cella'), (2, 'cel·la')")
+	early := u.start(current, "gateway", 2) // as on the first node that is upgraded
+	u.requireOldCollation(early)
+	require.Equal(u.t, 0, early.stop(u.t))
 	u.replace(current, &u.pd, "pd", 0)
 	u.runWorkload("the placement driver is new")
 	u.replaceStores(current)
+	u.requireOldCollation(u.gateways[0])
 	u.runWorkload("the stores are new")
 	for i := range u.gateways {
 		u.replaceGateway(current, i)

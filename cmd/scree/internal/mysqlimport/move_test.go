@@ -121,7 +121,7 @@ func TestMove(t *testing.T) {
 		_, err = f.cluster.Exec("CALL scree_move.buy(NULL, 1)") // the trigger runs here from now on
 		require.NoError(t, err)
 		require.Equal(t, count(t, source, "history")+1, count(t, f.cluster, "history"))
-		require.Equal(t, "often ENABLED scree_owner@%; waiting SLAVESIDE_DISABLED scree_owner@%",
+		require.Equal(t, "often ENABLED scree_owner@%; waiting REPLICA_SIDE_DISABLED scree_owner@%",
 			query(t, f.cluster, "SELECT event_name, status, definer FROM information_schema.events ORDER BY 1"))
 	})
 }
