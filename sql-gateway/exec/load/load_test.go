@@ -351,6 +351,7 @@ func TestLoadInParts(t *testing.T) {
 				for i, cores := range []int{1, 4} {
 					w := newFixture(t)
 					worlds[i] = w
+					w.Strict = how == "" // a strict REPLACE ends at the first bad row
 					w.Create(ddl)
 					stmt := dmltest.Parse(t, "LOAD DATA LOCAL INFILE 'x' "+how+"INTO TABLE t FIELDS TERMINATED BY ',' OPTIONALLY ENCLOSED BY '\"'").(*ast.LoadDataStmt)
 					before := runtime.GOMAXPROCS(cores)
