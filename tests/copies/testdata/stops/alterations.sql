@@ -68,7 +68,7 @@ ALTER TABLE t ADD m VARCHAR(30) DEFAULT (MONTHNAME(d));
 
 -- case: quotient
 -- only: MySQL
--- error: copies_0.t differs from the source's after DDL: values differ in column q
+-- equal: MySQL
 CREATE TABLE t (a INT);
 INSERT INTO t VALUES (7);
 ALTER TABLE t ADD q DECIMAL(20,10) AS (a / 3) STORED;
@@ -236,7 +236,7 @@ ALTER TABLE t MODIFY k FLOAT;
 
 -- case: inexact_quotient
 -- only: MySQL
--- error: copies_0.t differs from the source's after DDL: values differ in column a
+-- equal: MySQL
 CREATE TABLE t (k INT PRIMARY KEY, p DECIMAL(6,2), f FLOAT, s VARCHAR(9));
 INSERT INTO t VALUES (2, NULL, 1.2345678, 'a');
 SET div_precision_increment = 1;
