@@ -262,11 +262,11 @@ INSERT INTO t VALUES (200102);
 ALTER TABLE t MODIFY k DATE;
 
 -- case: hexadecimal_default
--- equal: MySQL MariaDB
+-- equal: MariaDB, MySQL
 CREATE TABLE t (a VARCHAR(4) CHARACTER SET latin1 DEFAULT 0xc3a9);
 
 -- case: introduced_default
--- equal: MySQL MariaDB
+-- equal: MariaDB, MySQL
 CREATE TABLE t (a VARCHAR(4) CHARACTER SET utf8mb4 DEFAULT _latin1'é');
 
 -- case: negative_zero_default
@@ -352,11 +352,11 @@ INSERT INTO t VALUES (1.2345);
 ALTER TABLE t MODIFY d DOUBLE(10,2);
 
 -- case: hexadecimal_member
--- equal: MySQL MariaDB
+-- equal: MariaDB, MySQL
 CREATE TABLE t (e ENUM(0xc3a9) CHARACTER SET latin1);
 
 -- case: member_that_is_not_utf8
--- equal: MySQL MariaDB
+-- equal: MariaDB, MySQL
 CREATE TABLE t (e ENUM(0xe9) CHARACTER SET latin1);
 
 -- case: escaped_member
