@@ -33,7 +33,6 @@ var resolvers = map[string][]string{
 		"exec/interpreter.AddTable", "exec/interpreter.addForeignKeys",
 		// DDL reads the current definition of a name that ddl.resolver has authorized.
 		"exec/ddl.materializedView", "exec/ddl.createTrigger", "exec/ddl.createView", "session.truncatedSummary",
-		"exec/ddl.Shadow", // compares the session's temporary tables with the permanent ones
 		// GRANT and REVOKE have been checked by privilege.Checker. They need the spelling of a table, and the names of its columns.
 		"exec/accounts.withStoredNames", "exec/accounts.NewContext",
 		"exec/show.infoschema", // a fixed table of information_schema, whose rows are filtered for the account

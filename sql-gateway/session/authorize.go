@@ -53,9 +53,6 @@ func (s *Session) checkWrite(st *statement) error {
 	if st.effect == effect.ReadsRows {
 		return nil
 	}
-	if s.conn.ForbidsWrites() {
-		return mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
-	}
 	refusal := s.readOnlyServer()
 	if refusal == nil && inReadOnly {
 		refusal = mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)

@@ -11,10 +11,7 @@ import (
 // checkExport returns an error if the session may not write files now. A read-only server or transaction may, as in MySQL: no
 // table changes. A function or trigger may not, because its statement can be undone or repeated.
 func (s *Session) checkExport() error {
-	switch {
-	case s.conn.ForbidsWrites():
-		return mysql.NewErr(mysql.ErrCantExecuteInReadOnlyTransaction)
-	case s.txn.Inner():
+	if s.txn.Inner() {
 		return mysql.NewErr(mysql.ErrStmtNotAllowedInSfOrTrg, "COPY")
 	}
 	return nil

@@ -55,8 +55,7 @@ func (s *Session) RelayState() wire.SessionState {
 	return wire.SessionState{
 		Database: s.db, TimeZone: s.vars.Text("time_zone"), SQLMode: s.vars.Text("sql_mode"),
 		Collation: s.vars.Text("collation_connection"), LastInsertID: s.diagnostics.lastInsertID,
-		Changes: s.stateChanges, NextReadOnly: next.ReadOnly == "ON" || next.ReadTS != 0, Uncommitted: s.txn.Uncommitted(),
-		Holds:   next != transaction.Characteristics{} || s.temporary.Exist() || s.hasLocks(),
-		Shadows: s.temporary.Shadow(),
+		Changes: s.stateChanges, NextReadOnly: next.ReadOnly == "ON" || next.ReadTS != 0,
+		Holds: next != transaction.Characteristics{} || s.temporary.Exist() || s.hasLocks(),
 	}
 }

@@ -28,22 +28,6 @@ func (t *TemporaryTables) Find(db, name string) (*schema.Table, error) {
 	return t.Shared.Temporary(t.own, db, name)
 }
 
-// Shadow reports whether a temporary table has the name of a permanent one.
-func (t *TemporaryTables) Shadow() bool {
-	if t.own == nil {
-		return false
-	}
-	own, permanent := t.own.Current(), t.Shared.Current()
-	for _, db := range own.Databases() {
-		for _, table := range own.Tables(db.Name) {
-			if _, err := permanent.Table(db.Name, table.Name); err == nil {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // catalog returns the session's private catalog, creating it on first use.
 func (t *TemporaryTables) catalog() *catalog.Catalog {
 	if t.own == nil {

@@ -133,9 +133,6 @@ func (s *State) Underway() bool {
 	return s.begun || (s.txn != nil || len(s.savepoints) > 0) && s.MultiStatement()
 }
 
-// Uncommitted reports whether the open transaction was begun explicitly or has writes.
-func (s *State) Uncommitted() bool { return s.begun || s.txn != nil && s.txn.Len() > 0 }
-
 // Open returns the transaction for a statement, starting one if none is open. single is the mode of an autocommit transaction.
 func (s *State) Open(ctx context.Context, single Mode) (*Transaction, error) {
 	return s.open(ctx, single, false)

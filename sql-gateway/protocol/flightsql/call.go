@@ -13,8 +13,8 @@ import (
 type call struct {
 	client *client
 	cancel context.CancelCauseFunc
-	// statement is the client's SQL text that the call executes, if there is one; see executeGuarded.
-	statement string
+	// hasToken is set if the call would find its client on another connection too; see tokenless.go.
+	hasToken bool
 	// occupies is the session whose running statement reads the call's stream, or nil; see upload.go.
 	occupies *session
 }
@@ -35,14 +35,13 @@ func (s *Service) serve(ctx context.Context, handshake bool, handle func(context
 	if handshake && id.hasPassword { // a login does not continue the session of an old cookie
 		id.token = ""
 	}
-	c, err := s.authenticate(ctx, id, handshake)
+	c, err := s.authenticate(ctx, id)
 	if err != nil {
 		return statusOf(err)
 	}
 	defer c.unref()
 	if handshake || id.token != "" {
 		c.knowsToken.Store(true)
-		c.inherited.Store(0)
 	}
 	if handshake || id.token != c.token {
 		if err := grpc.SetHeader(ctx, tokenHeaders(c.token)); err != nil {
@@ -51,7 +50,7 @@ func (s *Service) serve(ctx context.Context, handshake bool, handle func(context
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	ctx = context.WithValue(ctx, callKey{}, &call{client: c, cancel: cancel})
+	ctx = context.WithValue(ctx, callKey{}, &call{client: c, cancel: cancel, hasToken: id.token != ""})
 	if err = c.followDatabaseHeader(ctx); err == nil {
 		err = handle(ctx)
 	}

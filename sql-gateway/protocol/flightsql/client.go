@@ -37,10 +37,6 @@ type client struct {
 	knowsToken atomic.Bool               // the peer has asked for the token, or has sent one
 	expires    atomic.Pointer[time.Time] // nil while the client has references
 
-	origin    origin        // immutable
-	inherited atomic.Uint32 // the kinds of loss that restrict the client; see loss.go
-	refused   atomic.Bool   // an inherited loss has failed a request
-
 	// endFailed is set from a failed EndTransaction to the next BeginTransaction. ADBC begins no transaction after that failure,
 	// though it keeps autocommit off, and sends no id with an ingestion, which would commit by itself.
 	endFailed atomic.Bool
@@ -78,7 +74,6 @@ func (c *client) close() {
 	clear(c.txns)
 	clear(c.lost)
 	c.broken, c.insertID = nil, 0
-	c.inherited.Store(0)
 	c.endFailed.Store(false)
 	clear(c.prepared)
 	c.mu.Unlock()

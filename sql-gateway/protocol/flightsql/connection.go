@@ -20,7 +20,7 @@ type connection struct {
 type connectionKey struct{}
 
 // connTracker is a stats.Handler that creates a connection when a gRPC connection begins, and closes it when that ends.
-type connTracker struct{ losses *lossStore }
+type connTracker struct{}
 
 var _ stats.Handler = connTracker{}
 
@@ -30,9 +30,9 @@ func (connTracker) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Co
 }
 
 // HandleConn implements stats.Handler.
-func (t connTracker) HandleConn(ctx context.Context, s stats.ConnStats) {
+func (connTracker) HandleConn(ctx context.Context, s stats.ConnStats) {
 	if _, ended := s.(*stats.ConnEnd); ended {
-		ctx.Value(connectionKey{}).(*connection).close(t.losses)
+		ctx.Value(connectionKey{}).(*connection).close()
 	}
 }
 
@@ -42,20 +42,17 @@ func (connTracker) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Cont
 // HandleRPC implements stats.Handler.
 func (connTracker) HandleRPC(context.Context, stats.RPCStats) {}
 
-func (conn *connection) close(losses *lossStore) {
+func (conn *connection) close() {
 	conn.mu.Lock()
 	defer conn.mu.Unlock()
 	for _, c := range conn.clients {
-		if !c.knowsToken.Load() {
-			c.recordLosses(losses)
-		}
 		c.unref()
 	}
 	conn.clients = nil
 }
 
 // authenticate returns the client of a call, with a reference that the caller must drop.
-func (s *Service) authenticate(ctx context.Context, id identity, handshake bool) (*client, error) {
+func (s *Service) authenticate(ctx context.Context, id identity) (*client, error) {
 	conn := ctx.Value(connectionKey{}).(*connection)
 	conn.mu.Lock()
 	defer conn.mu.Unlock()
@@ -67,9 +64,6 @@ func (s *Service) authenticate(ctx context.Context, id identity, handshake bool)
 		var err error
 		if c, err = s.resolve(ctx, conn, id); err != nil {
 			return nil, err
-		}
-		if id.token == "" && !handshake {
-			c.inherit(&s.losses)
 		}
 		c.ref()
 		conn.clients[id] = c
@@ -90,7 +84,6 @@ func (s *Service) resolve(ctx context.Context, conn *connection, id identity) (*
 		return nil, errUnknownToken
 	}
 	c := newClient(s.gateway, &login{user: id.user, password: id.password, database: requestedDatabase(ctx)})
-	c.origin = originOf(ctx, id.user)
 	if id.token != "" { // the caller expects the state of another session
 		c.broken = errUnknownSession
 	}

@@ -8,7 +8,7 @@
 //	service.go    the gRPC server
 //	transport.go  TLS and plaintext on one port
 //	call.go       what precedes and follows every call
-//	login.go      passwords, tokens and cookies; loss.go protects clients without a token after a reconnect
+//	login.go      passwords, tokens and cookies; tokenless.go restricts the clients that send no token
 //	connection.go which clients a connection has, and what ends with it
 //	client.go     one login, with its sessions; transaction.go assigns transactions to them
 //	session.go    one connection to the gateway, which runs one statement at a time

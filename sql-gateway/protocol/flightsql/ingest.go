@@ -49,6 +49,9 @@ func (s *Service) DoPutCommandStatementIngest(
 		return 0, readError("columns", err)
 	}
 	c := clientOf(ctx)
+	if err := c.checkNamesTransaction(ctx, q.GetTransactionId()); err != nil {
+		return 0, err
+	}
 	txn, err := c.transactionOf(q.GetTransactionId())
 	if err != nil {
 		return 0, err

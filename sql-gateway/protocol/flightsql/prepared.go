@@ -36,6 +36,9 @@ func (s *Service) CreatePreparedStatement(
 	ctx context.Context, req flightsql.ActionCreatePreparedStatementRequest,
 ) (res flightsql.ActionCreatePreparedStatementResult, err error) {
 	c := clientOf(ctx)
+	if err := c.checkNamesTransaction(ctx, req.GetTransactionId()); err != nil {
+		return res, err
+	}
 	p := &prepared{text: req.GetQuery(), txn: string(req.GetTransactionId())}
 	err = c.inSession(ctx, p.txn, func(s *session) error {
 		p.st, p.description, err = s.prepare(ctx, p.txn, p.text)
@@ -150,7 +153,6 @@ func (s *Service) GetFlightInfoPreparedStatement(
 	if err != nil {
 		return nil, err
 	}
-	callOf(ctx).statement = p.text
 	var r *result
 	err = c.inSession(ctx, txn, func(s *session) error {
 		r, err = s.run(ctx, context.WithoutCancel(ctx), txn, p.execution(s, args))
@@ -246,7 +248,6 @@ func (c *client) executePrepared(
 		return 0, err
 	}
 	defer c.trackUpload(ctx, txn)()
-	callOf(ctx).statement = p.text
 	err = c.inSession(ctx, txn, func(s *session) error {
 		callOf(ctx).occupies = s
 		_, err := s.exec(ctx, txn, func(ctx context.Context, conn *sql.Conn) (sql.Result, error) {

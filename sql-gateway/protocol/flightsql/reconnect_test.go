@@ -72,7 +72,6 @@ func openChannel(t *testing.T, kind string) *channel {
 	ch := &channel{target: addr}
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithUserAgent(t.Name()), // keeps the losses of one test from the others
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
 			ch.mu.Lock()
 			defer ch.mu.Unlock()

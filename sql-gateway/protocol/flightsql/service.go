@@ -33,13 +33,12 @@ type Gateway interface {
 func messageMax(memoryLimit int64) int { return int(min(max(memoryLimit/4, 64<<20), 1<<30)) }
 
 // Service serves Flight SQL until it is closed. The caller of Start owns it and calls Close once. gRPC runs each call in its own
-// goroutine; mutable state is in tokens, losses, connections and clients, which have their own mutexes.
+// goroutine; mutable state is in tokens, connections and clients, which have their own mutexes.
 type Service struct {
 	flightsql.BaseServer
 	gateway  Gateway
 	log      *slog.Logger
 	tokens   tokenStore
-	losses   lossStore
 	listener net.Listener
 	grpc     *grpc.Server
 	served   chan error // receives the result of Serve
@@ -57,7 +56,7 @@ func Start(addr string, g Gateway, log *slog.Logger) (*Service, error) {
 	}
 	s.grpc = grpc.NewServer(
 		grpc.Creds(newTransport(g.TLS)), grpc.MaxRecvMsgSize(messageMax(debug.SetMemoryLimit(-1))),
-		grpc.StatsHandler(connTracker{&s.losses}), grpc.WaitForHandlers(true), grpc.StreamInterceptor(s.interceptStream),
+		grpc.StatsHandler(connTracker{}), grpc.WaitForHandlers(true), grpc.StreamInterceptor(s.interceptStream),
 	)
 	s.grpc.RegisterService(s.serviceDesc(), server{flightsql.NewFlightServer(s)})
 	go func() { s.served <- s.grpc.Serve(s.listener) }()

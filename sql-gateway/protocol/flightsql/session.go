@@ -35,7 +35,6 @@ type session struct {
 	status   atomic.Uint32 // SERVER_STATUS_ flags after the last command
 	managed  atomic.Bool   // txn is set
 	sqlTxn   atomic.Bool   // the last execution left a transaction open that SQL statements have begun
-	readOnly atomic.Bool   // the running execution must not write; see executeGuarded
 
 	state   atomic.Pointer[wire.SessionState] // after the last command
 	initial wire.SessionState                 // before the client's first statement; immutable
@@ -76,7 +75,7 @@ func openSession(ctx context.Context, g Gateway, l *login) (*session, error) {
 		conn, s.id = g.Relay(&wire.Relay{
 			Addr: l.addr, TLS: l.tls, Results: s, Bind: s.bindTyped,
 			Status: func(flags uint16) { s.status.Store(uint32(flags)) }, ManagesTransaction: s.managed.Load,
-			State: func(state wire.SessionState) { s.state.Store(&state) }, ReadOnly: s.readOnly.Load,
+			State: func(state wire.SessionState) { s.state.Store(&state) },
 		})
 		return conn, nil
 	}

@@ -14,7 +14,6 @@ func (s *Service) GetFlightInfoStatement(
 	ctx context.Context, q flightsql.StatementQuery, d *flight.FlightDescriptor,
 ) (*flight.FlightInfo, error) {
 	c := clientOf(ctx)
-	callOf(ctx).statement = q.GetQuery()
 	r, err := c.run(ctx, adHocTransaction(q.GetTransactionId()), statement(q.GetQuery()))
 	if err != nil {
 		return nil, err
@@ -109,6 +108,5 @@ func (d description) schema() *arrow.Schema { return converterOf(d.columns, d.de
 
 // DoPutCommandStatementUpdate implements flightsql.Server.
 func (s *Service) DoPutCommandStatementUpdate(ctx context.Context, q flightsql.StatementUpdate) (int64, error) {
-	callOf(ctx).statement = q.GetQuery()
 	return clientOf(ctx).exec(ctx, adHocTransaction(q.GetTransactionId()), statement(q.GetQuery()))
 }

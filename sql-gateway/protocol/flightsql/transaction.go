@@ -43,7 +43,6 @@ var (
 
 	errNoSuchSavepoint = &mysql.MySQLError{Number: 1305}
 	errInterrupted     = &mysql.MySQLError{Number: 1317}
-	errReadOnly        = &mysql.MySQLError{Number: 1792}
 )
 
 // The service's own statements do not depend on the session's completion_type.
@@ -214,7 +213,6 @@ func (c *client) bind(s *session, txn string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.txns[txn] = s
-	c.inherited.And(^lostTxn)
 	c.endFailed.Store(false)
 	maps.DeleteFunc(c.lost, func(_ string, reported bool) bool { return reported })
 }
@@ -232,9 +230,6 @@ func (s *Service) EndTransaction(ctx context.Context, req flightsql.ActionEndTra
 	c, txn, text := clientOf(ctx), string(req.GetTransactionId()), rollbackStatement
 	if txn == "" {
 		return status.Error(codes.InvalidArgument, "missing transaction id")
-	}
-	if c.inherited.And(^lostTxn)&lostTxn != 0 { // the unknown id reports the loss
-		c.endFailed.Store(true)
 	}
 	commit := req.GetAction() == flightsql.EndTransactionCommit
 	if commit {

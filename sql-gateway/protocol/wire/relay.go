@@ -28,9 +28,6 @@ type Relay struct {
 	// ManagesTransaction, if not nil, reports whether the service has a transaction open on behalf of its client. It is called while
 	// the service waits for a response.
 	ManagesTransaction func() bool
-	// ReadOnly, if not nil, reports whether the service forbids writes, which then fail as in a read-only transaction. It is called
-	// while the service waits for a response.
-	ReadOnly func() bool
 }
 
 // SessionState describes to a relaying service what a new session would not have.
@@ -42,12 +39,8 @@ type SessionState struct {
 	Changes uint64
 	// Holds is true if the session has locks or a pending SET TRANSACTION, or has had temporary tables.
 	Holds bool
-	// Shadows is true if a temporary table has the name of a permanent one.
-	Shadows bool
 	// NextReadOnly is true if SET TRANSACTION has made the next transaction read-only.
 	NextReadOnly bool
-	// Uncommitted is true if the open transaction was begun explicitly or has writes.
-	Uncommitted bool
 }
 
 // StateReporter is a Session that can describe its state.
@@ -76,11 +69,6 @@ func (c *Conn) Relayed() bool { return c != nil && c.relay != nil }
 // InManagedTransaction reports whether the relaying service has a transaction open, which depends on autocommit staying off.
 func (c *Conn) InManagedTransaction() bool {
 	return c != nil && c.relay != nil && c.relay.ManagesTransaction != nil && c.relay.ManagesTransaction()
-}
-
-// ForbidsWrites reports whether the relaying service forbids the running statement to write.
-func (c *Conn) ForbidsWrites() bool {
-	return c.Relayed() && c.relay.ReadOnly != nil && c.relay.ReadOnly()
 }
 
 // relayStatus reports the session's status to the relaying service, if there is one.
