@@ -169,7 +169,7 @@ func (r *tablesRestore) prepare(ctx context.Context) error {
 		if t.View != nil {
 			continue
 		}
-		made, err := r.Catalog.PrepareRestored(ctx, r.backup, t.Table, t.as, r.newName)
+		made, err := r.Catalog.PrepareRestored(ctx, r.backup, r.detached(t.Table), t.as)
 		if err != nil {
 			return err
 		}
@@ -213,14 +213,6 @@ func (r *tablesRestore) choose(n Renamed) error {
 
 func lower(n schema.TableName) schema.TableName {
 	return schema.TableName{DB: strings.ToLower(n.DB), Name: strings.ToLower(n.Name)}
-}
-
-// newName returns the name that a table of the backup has after the restore.
-func (r *tablesRestore) newName(n schema.TableName) schema.TableName {
-	if now, ok := r.names[lower(n)]; ok {
-		return now
-	}
-	return n
 }
 
 func (r *tablesRestore) needsFile(keys kvclient.KeyRange) bool {
@@ -291,7 +283,7 @@ func (r *tablesRestore) publish(ctx context.Context) error {
 		if t.View == nil {
 			continue
 		}
-		if err := r.Catalog.RestoreView(ctx, r.backup, t.Table, t.as); err != nil {
+		if err := r.Catalog.RestoreView(ctx, r.backup, t.Table, t.as, r.copiedDatabases()); err != nil {
 			return fmt.Errorf("restore view %s.%s: %w", t.as.DB, t.as.Name, err)
 		}
 		r.added.add("VIEW", t.as, 0)
@@ -309,28 +301,16 @@ func (r *tablesRestore) publishRoutines(ctx context.Context, events bool) error 
 			if (p.Kind == schema.EventKind) != events {
 				continue
 			}
-			if err := r.Catalog.RestoreRoutine(ctx, r.backup, r.disableCopiedEvent(p, n), n.To.DB); err != nil {
+			if p = r.detachedRoutine(p, n.To.DB); p == nil {
+				continue
+			}
+			if err := r.Catalog.RestoreRoutine(ctx, r.backup, p, n.To.DB); err != nil {
 				return err
 			}
 			r.added.add(p.Kind, schema.TableName{DB: n.To.DB, Name: p.Name}, 0)
 		}
 	}
 	return nil
-}
-
-// disableCopiedEvent returns p, disabled if it is an enabled event and its database gets a new name. Such an event would change the
-// copy, or run a second time against the tables that its body names with their database.
-func (r *tablesRestore) disableCopiedEvent(p *schema.Routine, n Renamed) *schema.Routine {
-	if p.Schedule == nil || p.Schedule.Status != "ENABLED" || strings.EqualFold(n.From.DB, n.To.DB) {
-		return p
-	}
-	event, schedule := *p, *p.Schedule
-	event.Schedule, schedule.Status = &schedule, "DISABLED"
-	r.Warn(schema.Warning{
-		Code:    mysql.ErrUnknown,
-		Message: fmt.Sprintf("Event '%s.%s' is disabled in the restored copy: ALTER EVENT ... ENABLE starts it", n.To.DB, p.Name),
-	})
-	return &event
 }
 
 // updateRowCounts adds the restored row counts of t to the table statistics.

@@ -157,6 +157,44 @@ func TestRestoreDisablesEventsOfCopy(t *testing.T) {
 		r.row("SELECT GROUP_CONCAT(event_schema, ' ', status ORDER BY event_schema) FROM information_schema.events"))
 }
 
+// Changes of live tables do not reach a copy, nor the reverse. What comes back under its own name keeps its ties.
+func TestRestoredCopyIsDetached(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t)
+	r.exec("CREATE DATABASE shop", "CREATE TABLE shop.customer (id INT PRIMARY KEY)", "CREATE TABLE shop.cache (id INT)",
+		"CREATE TABLE test.audit (id INT)", "CREATE TABLE shop.orders (id INT PRIMARY KEY, customer INT, "+
+			"CONSTRAINT buyer FOREIGN KEY (customer) REFERENCES shop.customer (id) ON DELETE CASCADE)",
+		"CREATE PROCEDURE shop.note() INSERT INTO test.audit VALUES (1)",
+		"CREATE PROCEDURE shop.clear() DELETE shop FROM `Shop`.cache AS shop WHERE shop.id > 0",
+		"CREATE PROCEDURE shop.dynamic() BEGIN PREPARE s FROM 'DELETE FROM shop.cache'; EXECUTE s; END",
+		"CREATE TRIGGER shop.clears AFTER UPDATE ON shop.orders FOR EACH ROW DELETE FROM shop.cache WHERE shop.cache.id = 1",
+		"CREATE TRIGGER shop.notes AFTER UPDATE ON shop.orders FOR EACH ROW CALL note()",
+		"INSERT INTO shop.customer VALUES (1), (2)", "INSERT INTO shop.orders VALUES (1, 1), (2, 2)",
+		"INSERT INTO shop.cache VALUES (1), (2)", "BACKUP DATABASE shop TO 'b'", "DROP TRIGGER shop.clears", "DROP TRIGGER shop.notes")
+	requireRows := func(want string, tables ...string) {
+		t.Helper()
+		const count = "(SELECT COUNT(*) FROM "
+		require.Equal(t, want, r.row("SELECT CONCAT_WS(' ', "+count+strings.Join(tables, "), "+count)+"))"))
+	}
+	require.Equal(t, "Foreign key 'buyer' is left out of the copy 'monday': it refers to the live table shop.customer\n"+
+		"Trigger 'clears' is left out of the copy 'monday': it could change live tables\n"+
+		"Trigger 'notes' is left out of the copy 'monday': it could change live tables\n",
+		r.warnings("RESTORE TABLE shop.orders AS shop.monday FROM 'b'"))
+	require.Equal(t, "Trigger 'notes' is left out of the copy 'orders': it could change live tables\n"+
+		"Procedure 'old.dynamic' is left out of the copy: it prepares statements that may name the original database\n",
+		r.warnings("RESTORE DATABASE shop AS old FROM 'b'"))
+	r.exec("TRUNCATE TABLE shop.orders", "FLASHBACK TABLE shop.orders TO truncated", "DELETE FROM shop.customer WHERE id = 1",
+		"UPDATE shop.monday SET id = id + 10", "UPDATE old.orders SET id = id + 10")
+	requireRows("2 2 2 1", "shop.monday", "shop.truncated", "old.orders", "old.cache")
+	r.exec("CALL old.clear()", "DELETE FROM old.customer WHERE id = 2")
+	requireRows("2 0 0 1", "shop.cache", "test.audit", "old.cache", "old.orders")
+
+	r.exec("DROP TABLE shop.orders", "RESTORE TABLE shop.orders, shop.customer AS shop.former FROM 'b'", "DELETE FROM shop.former")
+	requireRows("2", "shop.orders")
+	r.exec("INSERT INTO shop.customer VALUES (1)", "DELETE FROM shop.customer WHERE id = 2", "UPDATE shop.orders SET id = id + 10")
+	requireRows("1 1 1", "shop.orders", "shop.cache", "test.audit")
+}
+
 // RESTORE uses the newest backup that has everything requested, and names newer ones that have a part of it.
 func TestRestoreChoosesNewestBackup(t *testing.T) {
 	t.Parallel()

@@ -95,7 +95,14 @@ func (c *Catalog) Recover(ctx context.Context, name *ast.TableName, newName stri
 		}
 		t := found.Table.Table
 		t.DBID, t.DB = d.ID, d.Name
-		warnings = append(e.next.ComeBack(t, cmp.Or(newName, t.Name)), disableTTL(t)...)
+		as := schema.TableName{DB: t.DB, Name: cmp.Or(newName, t.Name)}
+		var detached []schema.Warning
+		if !strings.EqualFold(as.Name, t.Name) {
+			detached = t.Detach(as.Name, func(parent schema.TableName) (schema.TableName, bool) {
+				return as, strings.EqualFold(parent.DB, t.DB) && strings.EqualFold(parent.Name, t.Name)
+			}, func(*schema.Trigger) (string, bool) { return "", false })
+		}
+		warnings = slices.Concat(detached, e.next.ComeBack(t, as.Name), disableTTL(t))
 		if err := e.addValidated(t); err != nil {
 			return err
 		}

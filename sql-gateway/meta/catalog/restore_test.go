@@ -146,7 +146,7 @@ func TestOpenRepairsReusedIDs(t *testing.T) {
 }
 
 func TestReplaceDatabaseRedirectsFunctions(t *testing.T) {
-	text, err := replaceDatabase("SELECT `s`.`f`(),`other`.`f`() FROM `s`.`t`", "s", "r")
+	text, err := replaceDatabases("SELECT `s`.`f`(),`other`.`f`() FROM `s`.`t`", map[string]string{"s": "r"})
 	require.NoError(t, err)
 	require.Equal(t, "SELECT `r`.`f`(),`other`.`f`() FROM `r`.`t`", text)
 }
@@ -155,7 +155,7 @@ func TestReplaceDatabaseKeepsExtendedSyntax(t *testing.T) {
 	for _, rest := range []string{
 		"FULL OUTER JOIN `x`.`u` USING (`a`)", "JOIN JSON_TABLE(`a`, '$' COLUMNS (i int path '$')) AS `j`",
 	} {
-		text, err := replaceDatabase("SELECT 1 FROM `old`.`t` "+rest, "old", "now")
+		text, err := replaceDatabases("SELECT 1 FROM `old`.`t` "+rest, map[string]string{"old": "now"})
 		require.NoError(t, err)
 		require.Equal(t, "SELECT 1 FROM `now`.`t` "+rest, text)
 	}

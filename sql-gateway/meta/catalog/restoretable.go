@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -47,10 +48,10 @@ type RestoredTable struct {
 // As returns the name under which the table is restored.
 func (r *RestoredTable) As() schema.TableName { return schema.TableName{DB: r.DB, Name: r.name} }
 
-// PrepareRestored reserves ids for a table of a backup that is restored under the name as. parent maps the name of a foreign key's
-// parent table in the backup to its name in this cluster.
+// PrepareRestored reserves ids for a table of a backup that is restored under the name as. Its foreign keys name their parents in
+// this cluster.
 func (c *Catalog) PrepareRestored(
-	ctx context.Context, from *Backup, old *schema.Table, as schema.TableName, parent func(schema.TableName) schema.TableName,
+	ctx context.Context, from *Backup, old *schema.Table, as schema.TableName,
 ) (*RestoredTable, error) {
 	if old.LacksPartitionIDs() {
 		return nil, schema.NotSupported("RESTORE of %s.%s, whose partitions have no ids; restore the whole cluster instead",
@@ -67,12 +68,6 @@ func (c *Catalog) PrepareRestored(
 	t := old.Clone()
 	t.DB, t.ReferencedBy, t.Locks = as.DB, nil, nil
 	t.SchemaTS, t.JobID, t.ChangeLog = 0, 0, 0
-	for i, f := range t.ForeignKeys {
-		key := *f
-		now := parent(f.Parent())
-		key.RefDB, key.RefTable = now.DB, now.Name
-		t.ForeignKeys[i] = &key
-	}
 	t.Triggers = slices.Clone(t.Triggers)
 	for i, tr := range t.Triggers {
 		t.Triggers[i] = new(*tr)
@@ -190,13 +185,18 @@ func (e *edit) logStatement(db, text string) {
 	e.logged = &changes.SchemaChange{Statement: &changes.Statement{DB: db, Text: text, TimeZone: "+00:00"}}
 }
 
-// RestoreView adds a view from a backup. References to the view's original database are redirected to the new one.
-func (c *Catalog) RestoreView(ctx context.Context, from *Backup, old *schema.Table, as schema.TableName) error {
+// RestoreView adds a view from a backup. If that goes to another database, so do its references to its own, and to those in copies,
+// which maps lower-case names to new ones.
+func (c *Catalog) RestoreView(
+	ctx context.Context, from *Backup, old *schema.Table, as schema.TableName, copies map[string]string,
+) error {
 	def := *old.View
 	def.Defaults = from.collationsOf(def.Defaults)
 	if !strings.EqualFold(old.DB, as.DB) {
+		names := map[string]string{strings.ToLower(old.DB): as.DB}
+		maps.Copy(names, copies)
 		var err error
-		if def.Select, err = replaceDatabase(def.Select, old.DB, as.DB); err != nil {
+		if def.Select, err = replaceDatabases(def.Select, names); err != nil {
 			return err
 		}
 	}
@@ -216,23 +216,27 @@ func (c *Catalog) RestoreView(ctx context.Context, from *Backup, old *schema.Tab
 	})
 }
 
-// replaceDatabase replaces the database name old with now in the text of a stored SELECT.
-func replaceDatabase(text, old, now string) (string, error) {
+// replaceDatabases renames databases in the text of a stored SELECT. The keys of names are in lower case.
+func replaceDatabases(text string, names map[string]string) (string, error) {
 	stmt, err := dialect.ParseStored(text)
 	if err != nil {
 		return "", err
 	}
-	names := &qualified{db: old, others: make(map[string]bool)}
-	astutil.Each(stmt, names.visit)
-	for _, t := range names.tables {
-		t.Schema = ast.NewCIStr(now)
+	replace := func(db *ast.CIStr) {
+		if now, ok := names[db.L]; ok {
+			*db = ast.NewCIStr(now)
+		}
 	}
-	for _, c := range names.columns {
-		c.Schema = ast.NewCIStr(now)
-	}
-	for _, call := range names.calls {
-		call.Schema = ast.NewCIStr(now)
-	}
+	astutil.Each(stmt, func(n ast.Node) {
+		switch n := n.(type) {
+		case *ast.TableName:
+			replace(&n.Schema)
+		case *ast.ColumnName:
+			replace(&n.Schema)
+		case *ast.FuncCallExpr:
+			replace(&n.Schema)
+		}
+	})
 	return dialect.PrintQuery(stmt, "")
 }
 

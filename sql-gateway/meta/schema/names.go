@@ -150,6 +150,39 @@ func (s *Snapshot) ComeBack(t *Table, name string) (warnings []Warning) {
 	return warnings
 }
 
+// Detach makes t, which comes back as a copy with the given name, independent of the live tables. copyOf returns the copy of a
+// parent, and redirect the body with which a trigger changes only copies. Foreign keys and triggers without one are left out.
+func (t *Table) Detach(
+	name string, copyOf func(TableName) (TableName, bool), redirect func(*Trigger) (body string, ok bool),
+) (warnings []Warning) {
+	leaveOut := func(kind, object, reason string) {
+		warnings = append(warnings, Warning{
+			Code: mysql.ErrUnknown, Message: kind + " '" + object + "' is left out of the copy '" + name + "': " + reason,
+		})
+	}
+	keys, triggers := t.ForeignKeys, t.Triggers
+	t.ForeignKeys, t.Triggers = nil, nil
+	for _, f := range keys {
+		if parent, ok := copyOf(f.Parent()); ok {
+			key := *f
+			key.RefDB, key.RefTable = parent.DB, parent.Name
+			t.ForeignKeys = append(t.ForeignKeys, &key)
+		} else {
+			leaveOut("Foreign key", f.Name, "it refers to the live table "+f.RefDB+"."+f.RefTable)
+		}
+	}
+	for _, tr := range triggers {
+		if body, ok := redirect(tr); ok {
+			trigger := *tr
+			trigger.Body = body
+			t.Triggers = append(t.Triggers, &trigger)
+		} else {
+			leaveOut("Trigger", tr.Name, "it could change live tables")
+		}
+	}
+	return warnings
+}
+
 // DatabaseOf returns the database of a table name, or current if the name is unqualified.
 func DatabaseOf(name *ast.TableName, current string) string { return cmp.Or(name.Schema.O, current) }
 
