@@ -346,7 +346,7 @@ func (s *transferStream) Catalog(context.Context) (replica.SourceCatalog, error)
 }
 
 // A channel applies each transaction exactly once when other gateways take it over, even while its previous owners are still
-// running.
+// running. Readers always see a prefix of the source's history.
 func TestReplicaTakenOver(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for another gateway to take over")
@@ -398,7 +398,11 @@ func TestReplicaTakenOver(t *testing.T) {
 		return cancel
 	}
 	rows := func() (n int) {
-		require.NoError(t, db.QueryRow("select count(*) from journal").Scan(&n))
+		var end, balance int
+		const query = "select count(*), coalesce(max(at) + 1, 0), (select sum(n) from account) from journal"
+		require.NoError(t, db.QueryRow(query).Scan(&n, &end, &balance))
+		require.Equal(t, end, n, "an earlier transaction is missing")
+		require.Zero(t, balance, "a transaction is partly applied")
 		return n
 	}
 	for i := range 5 {

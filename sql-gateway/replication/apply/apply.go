@@ -22,6 +22,7 @@ type Applier struct {
 	log        *slog.Logger
 	statements map[rowsKey]*rowsStatement
 	checks     bool // foreign_key_checks
+	hasParts   bool // the open transaction has the first parts of a large one
 }
 
 var _ replica.Session = (*Applier)(nil)

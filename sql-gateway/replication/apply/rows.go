@@ -53,16 +53,18 @@ const maxAttempts = 10
 // retryPause is the base of the exponential backoff between attempts.
 const retryPause = 2 * time.Millisecond
 
-// Apply implements replica.Session. The first attempt is optimistic. Retries are pessimistic, and wait for conflicting locks.
+// Apply implements replica.Session. The first attempt is optimistic. Retries are pessimistic, and wait for conflicting locks. A
+// transaction in parts is not retried, because only the source has its earlier rows.
 func (a *Applier) Apply(ctx context.Context, t *replica.Transaction, record replica.Record) error {
 	mode := transaction.Optimistic
 	for attempt := 1; ; attempt++ {
+		continues := a.hasParts
 		err := a.apply(ctx, t, record, mode)
-		if err == nil {
+		if a.hasParts = err == nil && t.Part; err == nil {
 			return nil
 		}
 		a.ses.Txn().Rollback()
-		if attempt == maxAttempts || !clienterr.IsRetryable(err) || ctx.Err() != nil {
+		if continues || attempt == maxAttempts || !clienterr.IsRetryable(err) || ctx.Err() != nil {
 			return err
 		}
 		mode = transaction.Pessimistic
@@ -74,8 +76,10 @@ func (a *Applier) Apply(ctx context.Context, t *replica.Transaction, record repl
 
 func (a *Applier) apply(ctx context.Context, t *replica.Transaction, record replica.Record, mode transaction.Mode) error {
 	txn := a.ses.Txn()
-	if err := txn.Begin(ctx, mode, "OFF"); err != nil {
-		return err
+	if !a.hasParts {
+		if err := txn.Begin(ctx, mode, "OFF"); err != nil {
+			return err
+		}
 	}
 	var deleted deletedRows
 	for rest := t.Changes; len(rest) > 0; {
@@ -88,6 +92,9 @@ func (a *Applier) apply(ctx context.Context, t *replica.Transaction, record repl
 			return a.describeRowError(ctx, t, &rest[0], err)
 		}
 		rest = rest[n:]
+	}
+	if t.Part {
+		return nil
 	}
 	open, err := txn.Open(ctx, mode)
 	if err != nil {

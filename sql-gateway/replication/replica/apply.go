@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
+	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
 // KV is the key-value transaction in which changes are applied.
@@ -25,7 +26,8 @@ type Record func(ctx context.Context, txn KV) error
 
 // Session applies row changes and statements to the cluster. Each worker has its own.
 type Session interface {
-	// Apply applies the row changes of t and writes record, in one transaction.
+	// Apply applies the row changes of t and writes record, in one transaction. If t is a part, record is nil, and the transaction
+	// stays open for the next call. An error rolls back all parts.
 	Apply(ctx context.Context, t *Transaction, record Record) error
 	// Execute runs a statement and writes record atomically with its schema change. It does nothing if f excludes the objects of
 	// the statement.
@@ -60,6 +62,9 @@ type applier struct {
 	workers     []*worker
 	wg          sync.WaitGroup
 	cancel      context.CancelCauseFunc
+	// staged is the number of row changes that workers[0] has applied for the parts of the next transaction, and not committed. While
+	// it is not 0, only further parts may use that worker.
+	staged int
 
 	mu         sync.Mutex
 	progressed *sync.Cond // broadcast when a transaction finishes, on failure and on close
@@ -153,6 +158,8 @@ func (a *applier) add(ctx context.Context, t *Transaction) error {
 	delete(a.skip, t.ID)
 	a.mu.Unlock()
 	switch {
+	case a.staged > 0:
+		return a.addLastPart(ctx, j)
 	case known, t.isEmpty():
 		return a.addNoop(ctx, j)
 	case t.Refused != nil:
@@ -181,25 +188,40 @@ func (a *applier) add(ctx context.Context, t *Transaction) error {
 	return nil
 }
 
-// addPart waits until nothing is in flight and then applies one part of a large transaction. The same commit records how many of
-// its rows are applied.
+// addPart waits until nothing is in flight and then applies one part of a large transaction, without committing it.
 func (a *applier) addPart(ctx context.Context, t *Transaction) error {
 	if err := a.drain(ctx); err != nil {
 		return err
 	}
 	w := a.workers[0]
-	record := w.record(func(p *progress) {
-		p.Low.Rows = t.End.Rows
-		p.Low.Last.advance(t.End.Last)
-	})
-	if err := w.session.Apply(ctx, t, record); err != nil {
+	if err := w.session.Apply(ctx, t, nil); err != nil {
 		return w.diagnose(ctx, err)
 	}
-	w.stored = w.written
+	a.staged = t.End.Rows
+	return nil
+}
+
+// addLastPart applies the rest of a large transaction, and commits the whole. After an error, closing the session rolls it back.
+func (a *applier) addLastPart(ctx context.Context, j *job) error {
+	switch {
+	case j.Refused != nil:
+		return j.Refused
+	case j.Statement != nil:
+		return sqlerr.NotSupported("a statement after the rows of a large transaction of a replication source")
+	}
+	w, list := a.workers[0], []*job{j}
+	err := w.session.Apply(ctx, j.Transaction, w.record(func(p *progress) {
+		markDone(list)(p)
+		p.Low.Rows = a.staged // parts have no ID by which a later run could skip them
+	}))
+	if err != nil {
+		return w.diagnose(ctx, err)
+	}
+	a.staged = 0
 	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.low.Rows, a.last = t.End.Rows, t.Time
-	a.low.Last.advance(t.End.Last)
+	a.inFlight, a.bytes = append(a.inFlight, j), a.bytes+j.size
+	a.mu.Unlock()
+	w.committed(list)
 	return nil
 }
 

@@ -7,10 +7,10 @@
 //
 // A Stream decodes the events of the log, applies the filter and assembles transactions.
 //
-// The applier distributes the transactions to its workers. A transaction waits for earlier ones whose write set overlaps its own;
-// independent transactions run in parallel. A DDL statement runs alone. Transactions that wait for each other are batched into one
-// commit. A large transaction is split into parts, which are committed one at a time. A transaction that cannot be applied stops
-// the channel after all earlier ones are applied.
+// The applier distributes batches of consecutive transactions to its workers. A batch waits for earlier ones whose write set
+// overlaps its own; independent batches run in parallel, but commit in source order. The cluster therefore always has a prefix of
+// the source's history. A DDL statement runs alone. So does a large transaction, which arrives in parts and commits with the last
+// one. A transaction that cannot be applied stops the channel after all earlier ones are applied.
 //
 // After DDL, the channel compares the definitions of the changed tables with the source's, and stops if they differ (drift.go).
 // It does the same with their rows unless the statement is known to preserve values (verify.go).

@@ -18,7 +18,7 @@ type Position struct {
 	Pos  uint32 `json:"pos,omitempty"`
 	// GTIDs is the set of all transactions before the position, in the source's notation.
 	GTIDs string `json:"gtids,omitempty"`
-	// Rows is the number of applied row changes of the next transaction. A large transaction is applied in parts.
+	// Rows is the number of applied row changes of the next transaction. Releases before 0.9 committed each part of a large one.
 	Rows int `json:"rows,omitempty"`
 	// Reloading lists the quoted tables that a reload has emptied, and whose rows are not all applied; see changes.ReloadMark.
 	Reloading string `json:"reloading,omitempty"`

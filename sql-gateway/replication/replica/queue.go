@@ -13,22 +13,21 @@ type job struct {
 	// blockers is the number of unfinished jobs that this one depends on. dependents lists the jobs that depend on this one.
 	blockers   int
 	dependents []*job
-	claimed    bool // a worker has dequeued it
 	finished   bool
 	err        error // why it cannot be applied
 }
 
 const (
 	// batchMax and batchBytes bound the number and the total size of the transactions in one commit.
-	batchMax   = 32
+	batchMax   = 128
 	batchBytes = 1 << 20
 )
 
-// queue schedules jobs so that those with a common conflict key run in source order. The applier's mutex guards it and must be held
-// for every method except init.
+// queue hands out jobs in source order, each once the earlier ones with a common conflict key have finished. The applier's mutex
+// guards it and must be held for every method except init.
 type queue struct {
-	notEmpty *sync.Cond // signalled when a job becomes ready or the queue is closed
-	ready    []*job     // jobs without blockers, in source order
+	notEmpty *sync.Cond // signalled when the first pending job may be ready, or the queue is closed
+	pending  []*job     // jobs that no worker has taken, in source order
 	// owners maps each conflict key to the last unfinished job that has it exclusively.
 	owners map[uint64]*job
 	// sharers maps each key to the unfinished jobs that share it and were added after its owner.
@@ -63,42 +62,48 @@ func (q *queue) add(j *job, keys writeSet) {
 		follow(q.owners[k])
 		q.sharers[k] = append(q.sharers[k], j)
 	}
-	if j.blockers == 0 {
-		q.push(j)
-	}
+	q.pending = append(q.pending, j)
+	q.signalIfReady()
 }
 
-func (q *queue) push(j *job) {
-	at, _ := slices.BinarySearchFunc(q.ready, j, compareSeq)
-	q.ready = slices.Insert(q.ready, at, j)
-	q.notEmpty.Signal()
+// isReady reports whether the first pending job can run.
+func (q *queue) isReady() bool {
+	return len(q.pending) > 0 && q.pending[0].blockers == 0 && !q.beyondLimit(q.pending[0])
+}
+
+func (q *queue) signalIfReady() {
+	if q.isReady() {
+		q.notEmpty.Signal()
+	}
 }
 
 func compareSeq(a, b *job) int { return cmp.Compare(a.End.Seq, b.End.Seq) }
 
 func (q *queue) beyondLimit(j *job) bool { return q.limit != nil && compareSeq(j, q.limit) > 0 }
 
-// nextBatch waits for a ready job. It returns that job together with dependents whose blockers are all in the batch, in source
-// order. They need not wait, because the batch is one commit. It returns nil when the queue is closed.
+// nextBatch waits until the first pending job is ready. It returns that job, and the following ones whose blockers are all in the
+// batch. Those need not wait, because the batch is one commit. It returns nil when the queue is closed.
 func (q *queue) nextBatch() []*job {
-	for (len(q.ready) == 0 || q.beyondLimit(q.ready[0])) && !q.closed {
+	for !q.isReady() && !q.closed {
 		q.notEmpty.Wait()
 	}
 	if q.closed {
 		return nil
 	}
-	batch, size := []*job{q.ready[0]}, q.ready[0].size
-	q.ready = q.ready[1:]
+	n, size := 0, 0
 	inBatch := make(map[*job]int) // per job, the number of its blockers in the batch
-	for i := 0; i < len(batch); i++ {
-		batch[i].claimed = true
-		for _, j := range batch[i].dependents {
-			if inBatch[j]++; inBatch[j] == j.blockers && len(batch) < batchMax && size+j.size <= batchBytes && !q.beyondLimit(j) {
-				batch, size = append(batch, j), size+j.size
-			}
+	for _, j := range q.pending[:min(len(q.pending), batchMax)] {
+		if size += j.size; n > 0 && (inBatch[j] < j.blockers || size > batchBytes || q.beyondLimit(j)) {
+			break
 		}
+		for _, later := range j.dependents {
+			inBatch[later]++
+		}
+		n++
 	}
-	slices.SortFunc(batch, compareSeq)
+	batch := slices.Clone(q.pending[:n])
+	q.pending = slices.Delete(q.pending, 0, n)
+	q.signalIfReady()
 	return batch
 }
 
@@ -116,11 +121,10 @@ func (q *queue) finish(j *job) {
 		}
 	}
 	for _, n := range j.dependents {
-		if n.blockers--; n.blockers == 0 && !n.claimed {
-			q.push(n)
-		}
+		n.blockers--
 	}
 	j.dependents = nil
+	q.signalIfReady()
 }
 
 func (q *queue) close() {

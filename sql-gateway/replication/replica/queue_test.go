@@ -5,8 +5,10 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -21,7 +23,13 @@ type fakeSession struct {
 	written         [][]any
 }
 
-func (c *fakeSession) Apply(_ context.Context, t *Transaction, _ Record) error {
+// noRecords is a transaction that stores nothing.
+type noRecords struct{}
+
+func (noRecords) Get(context.Context, []byte) ([]byte, error) { return nil, nil }
+func (noRecords) Set(_, _ []byte) error                       { return nil }
+
+func (c *fakeSession) Apply(ctx context.Context, t *Transaction, record Record) error {
 	if len(t.Changes) == 0 { // the worker's check for a takeover
 		return nil
 	}
@@ -35,6 +43,9 @@ func (c *fakeSession) Apply(_ context.Context, t *Transaction, _ Record) error {
 	}
 	if c.rejects(rows) {
 		return errors.New("refused")
+	}
+	if err := record(ctx, noRecords{}); err != nil && !errors.Is(err, ErrTakenOver) {
+		return err
 	}
 	c.written = append(c.written, rows)
 	return nil
@@ -97,13 +108,36 @@ func TestFailureWaitsForEarlierTransactions(t *testing.T) {
 	})
 }
 
-// Dependent transactions are committed as one batch, in source order. Independent transactions are not part of that batch.
-func TestDependentTransactionsAreBatched(t *testing.T) {
+// Transactions that have waited are committed as one batch, in source order.
+func TestWaitingTransactionsAreBatched(t *testing.T) {
 	s := &fakeSession{rejects: func([]any) bool { return false }}
 	a, err := applyRows(t, s, [][]uint64{{1}, {1, 2}, {5}, {2, 3}, {3}, {5}, {1, 3}})
 	require.NoError(t, err)
-	require.Equal(t, [][]any{{0}, {1, 3, 4, 6}, {2, 5}}, s.written)
+	require.Equal(t, [][]any{{0}, {1, 2, 3, 4, 5, 6}}, s.written)
 	require.Equal(t, uint64(7), a.low.Seq)
+}
+
+// Independent transactions run beside a slow earlier one, but commit after it, however long it takes.
+func TestCommitsKeepSourceOrder(t *testing.T) {
+	for delay, want := range map[time.Duration]int32{turnWait / 2: 3, 10 * turnWait: 5} {
+		synctest.Test(t, func(t *testing.T) {
+			var attempts atomic.Int32
+			s := &fakeSession{started: make(chan struct{}), resume: make(chan struct{})}
+			s.rejects = func([]any) bool { attempts.Add(1); return false }
+			a := startWorkers(t, s, s, s)
+			for i := range 3 {
+				a.schedule(rowJob(i), writeSet{exclusive: []uint64{uint64(i)}})
+				synctest.Wait()
+			}
+			time.Sleep(delay)
+			require.EqualValues(t, 2, attempts.Load())
+			require.Empty(t, s.written)
+			close(s.resume)
+			require.NoError(t, a.drain(t.Context()))
+			require.Equal(t, [][]any{{0}, {1}, {2}}, s.written)
+			require.Equal(t, want, attempts.Load())
+		})
+	}
 }
 
 // If a batch fails, its transactions are applied one by one, up to the one that fails.

@@ -341,6 +341,9 @@ func (r *runner) saveWith(ctx context.Context, a *applier, change func(*Edit, *C
 // the applier's error, if any.
 func (r *runner) tick(ctx context.Context, a *applier, stream Stream) error {
 	low, last, inFlight := a.position()
+	if a.staged > 0 {
+		inFlight++
+	}
 	if err := r.drift.run(ctx, a, low); err != nil { // first, so that whoever waits for a position also sees the result
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"time"
 
 	"github.com/scree-db/scree/executor"
 )
@@ -44,7 +45,7 @@ func (w *worker) run(ctx context.Context) {
 // at fault, which it rejects.
 func (w *worker) applyBatch(ctx context.Context, list []*job) error {
 	if len(list) > 1 {
-		err := w.session.Apply(ctx, mergeJobs(list), w.record(markDone(list)))
+		err := w.applyInTurn(ctx, mergeJobs(list), list)
 		if err == nil {
 			w.committed(list)
 			return nil
@@ -54,7 +55,7 @@ func (w *worker) applyBatch(ctx context.Context, list []*job) error {
 		}
 	}
 	for i, j := range list {
-		if err := w.session.Apply(ctx, j.Transaction, w.record(markDone(list[i:i+1]))); err != nil {
+		if err := w.applyInTurn(ctx, j.Transaction, list[i:i+1]); err != nil {
 			if err = w.diagnose(ctx, err); w.isInterruption(ctx, err) {
 				return err
 			}
@@ -64,6 +65,31 @@ func (w *worker) applyBatch(ctx context.Context, list []*job) error {
 		w.committed(list[i : i+1])
 	}
 	return nil
+}
+
+// turnWait is how long an open transaction waits for the earlier ones to commit. They may need a lock that it holds.
+const turnWait = time.Second
+
+var errOutOfTurn = errors.New("earlier transactions have not committed yet")
+
+// applyInTurn applies t, which has the changes of the jobs in list, and commits it after all earlier jobs.
+func (w *worker) applyInTurn(ctx context.Context, t *Transaction, list []*job) error {
+	hasTurn, record := func() bool { return w.a.inFlight[0] == list[0] }, w.record(markDone(list))
+	err := w.session.Apply(ctx, t, func(ctx context.Context, txn KV) error {
+		waiting, cancel := context.WithTimeoutCause(ctx, turnWait, errOutOfTurn)
+		defer cancel()
+		if err := w.a.wait(waiting, hasTurn); err != nil {
+			return err
+		}
+		return record(ctx, txn)
+	})
+	if !errors.Is(err, errOutOfTurn) {
+		return err
+	}
+	if err := w.a.wait(ctx, hasTurn); err != nil {
+		return err
+	}
+	return w.session.Apply(ctx, t, record)
 }
 
 // isInterruption reports whether err is unrelated to the transaction that was being applied.
