@@ -45,7 +45,7 @@ var layers = []string{
 	"server/node",
 
 	"@sqlerr @meta/compat @parse/astutil @kv/kvutil @observe/history @cluster/liveness",
-	"@parse/syntax",
+	"@parse/syntax @cluster/clockjump",
 	"@parse/program",
 	"@parse/dialect @meta/account @meta/statistics @exec/fulltext @protocol/wire @cluster/coordination",
 	"@parse/beyond",

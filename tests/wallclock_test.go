@@ -20,7 +20,7 @@ var agingCode = []string{
 	"server/garbage/", "server/pd/gc", "server/pd/oracle.go", "storage/mvcc/", "storage/raw/",
 	"sql-gateway/cluster/backup/", "sql-gateway/cluster/gcworker/", "sql-gateway/cluster/resourcegroup/",
 	"sql-gateway/cluster/ttlworker/", "sql-gateway/jobs/", "sql-gateway/observe/history/", "sql-gateway/replication/changes/",
-	"sql-gateway/session/execution.go",
+	"sql-gateway/session/execution.go", "sql-gateway/cluster/clockjump/",
 }
 
 // intervalTimers lists the files among them that call time.Now. They only measure intervals, which uses the monotonic clock.

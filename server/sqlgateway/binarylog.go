@@ -44,7 +44,10 @@ func openBinaryLog(id string, cluster *node.Cluster, client *kvclient.Client, lo
 		Barrier: func(ctx context.Context, ts uint64) error {
 			return cluster.PD().SetGCBarrier(ctx, "binary log", ts, barrierTTL)
 		},
-		Settings:    func() changes.Settings { return b.server.LogSettings() },
+		Settings: func() changes.Settings { return b.server.LogSettings() },
+		Discount: func(ctx context.Context, cutoff uint64) (uint64, error) {
+			return b.server.Gateway().Jumps.DiscountTS(ctx, cutoff)
+		},
 		BeginExpiry: func() (func(), bool) { return b.server.BeginLogExpiry() },
 		IsGone:      func(ctx context.Context, id string) bool { return b.server.Gateway().Peers.Member.IsGone(ctx, id) },
 	})

@@ -52,7 +52,7 @@ func New(g *session.Gateway, safePoints gcworker.SafePoints, gcTick time.Duratio
 	j := &Jobs{g: g, announcer: NewAnnouncer(g), splitter: NewTableSplitter(g.Client, g.Log), gc: gcworker.Options{
 		ID: g.Peers.Self.ID, Client: g.Client, SafePoints: safePoints, OldestTS: g.Connections.OldestTS, Purge: g.Catalog.Purge,
 		Apply: func(set gcworker.Settings) { showGC(g, set) }, Logger: g.Log, Tick: gcTick, IsGone: g.Peers.Member.IsGone,
-		Abstains: func() bool { return abstains(g) },
+		Abstains: func() bool { return abstains(g) }, Jumps: g.Jumps,
 	}}
 	j.backups = newBackupScheduler(g)
 	g.Reads.NoteScan = j.splitter.note
@@ -66,7 +66,7 @@ func New(g *session.Gateway, safePoints gcworker.SafePoints, gcTick time.Duratio
 // Start runs each job in its own goroutine, until the gateway's tasks stop.
 func (j *Jobs) Start() {
 	g := j.g
-	g.Tasks.Start(j.analyze, j.announcer.run, j.runEvents, j.checkPlacement, j.shareResourceGroups, j.splitter.run)
+	g.Tasks.Start(j.analyze, j.announcer.run, j.runEvents, j.checkPlacement, j.shareResourceGroups, j.splitter.run, j.noteClock)
 	g.Tasks.Start(ttlworker.New(TTLOptions(g, g.Clock.Reached)).Run, g.ViewMaintainer.Run, g.ViewCache.Run, NewMigrationRunner(g).Run)
 	if j.gc.SafePoints != nil {
 		gc := gcworker.New(j.gc)
@@ -89,6 +89,19 @@ func campaign(g *session.Gateway, lock string) func(context.Context) (bool, erro
 		}
 		return election.Campaign(ctx, lock)
 	}
+}
+
+// clockInterval is how often a gateway looks for a jump of the clock.
+const clockInterval = 10 * time.Second
+
+func (j *Jobs) noteClock(ctx context.Context) {
+	note := func() {
+		if err := j.g.Jumps.Note(ctx); err != nil && ctx.Err() == nil {
+			j.g.Log.Debug("cannot check the clock for jumps", "err", err)
+		}
+	}
+	note()
+	clock.Every(ctx, clockInterval, note)
 }
 
 // placementCheckInterval is how often a gateway compares the placement driver's rules with the schema. They can differ if a gateway

@@ -82,7 +82,14 @@ func deleteExpired(
 	if err != nil {
 		return err
 	}
-	job.Expire(time.UnixMicro(int64(at[0][0].Decimal().Float64() * 1e6)))
+	cutoff := time.UnixMicro(int64(at[0][0].Decimal().Float64() * 1e6))
+	discounted, err := g.Jumps.Discount(ctx, cutoff)
+	if err != nil {
+		return err
+	}
+	if job.Expire(discounted); discounted.Before(cutoff) {
+		expire += fmt.Sprintf(" - INTERVAL %d MICROSECOND", cutoff.Sub(discounted).Microseconds())
+	}
 	from := []string{""}
 	if t.Partitioning != nil {
 		from = from[:0]

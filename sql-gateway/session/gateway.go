@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/taskgroup"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/sql-gateway/cluster/clockjump"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/cluster/peers"
 	"github.com/scree-db/scree/sql-gateway/cluster/resourcegroup"
@@ -48,6 +49,8 @@ type Gateway struct {
 	Started time.Time
 	// Clock is the cluster's time. Every time that is stored, or compared with a stored one, comes from it.
 	Clock *clusterclock.Clock
+	// Jumps corrects the ages by which data is deleted.
+	Jumps *clockjump.Guard
 	// SkipGrantTables gives all clients all privileges.
 	SkipGrantTables bool
 	Log             *slog.Logger

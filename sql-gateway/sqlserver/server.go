@@ -22,6 +22,7 @@ import (
 	"github.com/scree-db/scree/internal/recoveryepoch"
 	"github.com/scree-db/scree/internal/taskgroup"
 	"github.com/scree-db/scree/sql-gateway/cluster/backup"
+	"github.com/scree-db/scree/sql-gateway/cluster/clockjump"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/cluster/liveness"
 	"github.com/scree-db/scree/sql-gateway/cluster/peers"
@@ -153,10 +154,13 @@ func (s *Server) addServices() {
 	}
 	g.TableLocks = tablelock.NewHolders(g.Catalog, g.Tasks, g.Log)
 	g.Watches = &resourcegroup.Watches{Catalog: g.Catalog, Tasks: g.Tasks, Source: g.Peers.Self.Addr, Clock: g.Clock, Log: g.Log}
+	g.Jumps = &clockjump.Guard{
+		Client: g.Client, Clock: g.Clock, Confirmed: func() int64 { return g.Globals.Int(clockjump.Variable) }, Log: g.Log,
+	}
 	g.Backups = &backup.Gateway{
 		Client: g.Client, Catalog: g.Catalog, Etcd: g.Etcd, SafePoints: cfg.SafePoints, Keyspaces: cfg.Keyspaces,
 		ClusterID: cfg.ClusterID, Release: g.Release, Origin: cfg.BackupOrigin, Stores: cfg.Backups, Files: g.Files, Log: g.Log,
-		Clock: g.Clock,
+		Clock: g.Clock, Jumps: g.Jumps,
 	}
 	g.Channels, g.History = s.newChannels(), s.newHistory()
 }

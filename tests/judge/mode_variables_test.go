@@ -96,6 +96,7 @@ var exemptVariables = map[string]string{
 	"scripts.txt has the statements that it changes":  `sql_quote_show_create`,
 	"statements.txt runs every statement with it":     `super_read_only tidb_super_read_only`,
 	"MySQL lacks it; see TestDefaultCollations":       `scree_default_collations`,
+	"MySQL lacks it; see tests/cluster":               `scree_clock_confirmed`,
 	"it needs a replica, and cannot be set back":      `gtid_purged`,
 	"it needs a time at which the tables had existed": `tidb_snapshot tidb_read_staleness`,
 }

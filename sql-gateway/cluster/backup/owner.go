@@ -379,7 +379,11 @@ func (o *owner) inspect(ctx context.Context) (own *ownContents, expired []string
 	if err := o.guard.enforce(ctx, own.Contents); err != nil {
 		return nil, nil, err
 	}
-	return own, own.expire(tso.Sub(now, o.schedule.Retention)), nil
+	horizon, err := o.g.Jumps.DiscountTS(ctx, tso.Sub(now, o.schedule.Retention))
+	if err != nil {
+		return nil, nil, err
+	}
+	return own, own.expire(horizon), nil
 }
 
 // makeRoom deletes the results of inspect before the log has resumed. It first records that their times are no longer

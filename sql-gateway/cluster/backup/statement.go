@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/clusterclock"
 	"github.com/scree-db/scree/internal/files/objectstore"
+	"github.com/scree-db/scree/sql-gateway/cluster/clockjump"
 	"github.com/scree-db/scree/sql-gateway/cluster/coordination"
 	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -26,6 +27,7 @@ import (
 // Gateway has what the BACKUP and RESTORE statements and the backup schedules of a gateway share.
 type Gateway struct {
 	Clock   *clusterclock.Clock
+	Jumps   *clockjump.Guard
 	Client  *kvclient.Client
 	Catalog *catalog.Catalog
 	Etcd    *clientv3.Client

@@ -27,6 +27,7 @@ import (
 
 	"github.com/scree-db/scree/codec/tso"
 	"github.com/scree-db/scree/internal/gcquery"
+	"github.com/scree-db/scree/sql-gateway/cluster/clockjump"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -42,7 +43,7 @@ type SafePoints interface {
 	HasFullDisk(ctx context.Context) (bool, error)
 }
 
-// Options of a Worker. All but Abstains, Logger and Tick are needed.
+// Options of a Worker. All but Abstains, Jumps, Logger and Tick are needed.
 type Options struct {
 	// ID tells this gateway from others.
 	ID         string
@@ -55,6 +56,7 @@ type Options struct {
 	IsGone func(ctx context.Context, gateway string) bool
 	// Abstains, if not nil, reports whether this gateway leaves the collection to others. It still protects its transactions.
 	Abstains func() bool
+	Jumps    *clockjump.Guard
 	// Apply receives the settings of the cluster whenever they are read.
 	Apply func(Settings)
 	// Purge removes the rows of tables that were dropped before a safe point.
@@ -216,7 +218,11 @@ func (w *Worker) collect(ctx context.Context, now uint64, s Settings) error {
 		return err
 	}
 	safePoint, blocker := state.TxnSafePoint, ""
-	if target := tso.Sub(now, s.LifeTime); target > safePoint {
+	target, err := w.o.Jumps.DiscountTS(ctx, tso.Sub(now, s.LifeTime))
+	if err != nil {
+		return err
+	}
+	if target > safePoint {
 		if safePoint, blocker, err = w.o.SafePoints.AdvanceTxnSafePoint(ctx, target); err != nil {
 			return err
 		}

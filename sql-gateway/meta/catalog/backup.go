@@ -17,11 +17,11 @@ func BackupRanges() []kvclient.KeyRange {
 }
 
 // notBackedUp returns the meta keys that must not reach a restored cluster: the gateways' leases and metadata locks, the binary
-// log, the backup schedules and timelines, and the marker of a restore.
+// log, the backup schedules and timelines, the marker of a restore, and the readings of the clocks.
 func notBackedUp() []kvclient.KeyRange {
 	return []kvclient.KeyRange{
 		keysOf(memberPrefix), keysOf(exclusionPrefix), changes.Keys(), keysOf(BackupSchedulePrefix), keysOf(BackupTimelinePrefix),
-		singleKey(restoreKey),
+		singleKey(restoreKey), singleKey(clockKey),
 	}
 }
 

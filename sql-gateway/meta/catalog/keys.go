@@ -23,6 +23,7 @@ var (
 	recoveryEpochKey = []byte("m_f")
 	lastFlashbackKey = []byte("m_vf")
 	restoreKey       = []byte("m_rr")
+	clockKey         = []byte("m_clock")
 	gcLeaseKey       = []byte("m_gc_lease")
 
 	// lastBlockKey shares its letter with runPrefix; an id follows there, and nothing here.
@@ -122,6 +123,7 @@ var kinds = []kind{
 	{failuresPrefix, byName, false},             // user 0 host: account.Failures as JSON
 	{string(gcLeaseKey), single, false},         // gcworker: who collects garbage, as JSON
 	{"m_gc_settings", single, false},            // gcworker: Settings as JSON
+	{string(clockKey), single, false},           // clockjump: readings and jumps of the clocks as JSON
 	{"m_ttl_", byName, false},                   // ttlworker: u64be(table id): State as JSON
 	{"m_yc", single, false},                     // changes: checkpoint of the binary log as JSON
 	{"m_yd", single, false},                     // changes: SchemaChange as JSON

@@ -196,6 +196,7 @@ var effective = []*Definition{
 	number("tidb_ttl_delete_batch_size", 100, 1, 10_240).only(Global),
 	number("tidb_ttl_delete_rate_limit", 0, 0, maxInt63).only(Global),
 	number("tidb_ttl_delete_worker_count", 4, 1, 256).only(Global),
+	number("scree_clock_confirmed", 0, 0, 1<<37).only(Global),
 	onOff("tidb_ttl_job_enable", "ON").only(Global),
 	text("tidb_ttl_job_schedule_window_end_time", "23:59 +0000").only(Global).means(checkTimeOfDay),
 	text("tidb_ttl_job_schedule_window_start_time", "00:00 +0000").only(Global).means(checkTimeOfDay),

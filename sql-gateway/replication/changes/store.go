@@ -31,6 +31,8 @@ type Options struct {
 	Barrier func(ctx context.Context, ts uint64) error
 	// Settings returns the current settings. It is called repeatedly, so they may change.
 	Settings func() Settings
+	// Discount, if not nil, is clockjump.Guard.DiscountTS.
+	Discount func(ctx context.Context, cutoff uint64) (uint64, error)
 	// BeginExpiry, if not nil, is called before files are purged under the Settings. They are kept for now unless ok is true; end is
 	// then called after the purge.
 	BeginExpiry func() (end func(), ok bool)

@@ -260,13 +260,19 @@ func (w *writer) purgeOldFiles(ctx context.Context) error {
 		return err
 	}
 	set, total, before := w.Settings(), uint64(0), uint32(0)
+	cutoff := tso.Sub(w.cp.TS, set.Expire)
+	if w.Discount != nil && len(files) > 1 {
+		if cutoff, err = w.Discount(ctx, cutoff); err != nil {
+			return err
+		}
+	}
 	for i := len(files) - 1; i >= 0; i-- {
 		f := files[i]
 		total += f.Size
 		if i == len(files)-1 {
 			continue
 		}
-		expired := set.Expire > 0 && files[i+1].CommitTS < tso.Sub(w.cp.TS, set.Expire)
+		expired := set.Expire > 0 && files[i+1].CommitTS < cutoff
 		if expired || set.BytesMax > 0 && total > set.BytesMax {
 			before = f.Number + 1
 			break
