@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/parse/beyond"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/tests/lib/dumptest"
 	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
@@ -117,7 +118,8 @@ func copyDefinitions(c *client, dsn string, e modeEntry) []script {
 	printed, logged := c.printed(), []string(nil)
 	c.rows("SHOW BINARY LOG STATUS") // waits for the log
 	for _, event := range c.rows(fmt.Sprintf("SHOW BINLOG EVENTS IN '%s' FROM %s", start[0], start[1])) {
-		if text := strings.TrimPrefix(event[5], "use `mode`; "); event[2] == "Query" && text != "BEGIN" {
+		text := strings.TrimPrefix(event[5], "use `mode`; ")
+		if event[2] == "Query" && text != "BEGIN" && !strings.Contains(text, changes.RootMark) { // root belongs to no entry
 			logged = append(logged, re(` /\* xid=\d+ \*/$`).ReplaceAllString(text, ""))
 		}
 	}

@@ -74,7 +74,7 @@ func (a *appender) addStep(ctx context.Context, win *window, s *schemaStep) erro
 		earlier := SchemaChange{Filled: s.change.Filled}
 		r = earlier.replay(s.schema)
 	}
-	for _, statement := range r.Statements {
+	for _, statement := range a.withRoot(r.Statements) {
 		if err := a.addStatement(ctx, s.txnOrder, statement); err != nil {
 			return err
 		}

@@ -27,6 +27,9 @@ type checkpoint struct {
 	TS   uint64   `json:"ts"`
 	Last txnOrder `json:"last"`
 
+	// LacksRoot is set if a replica can start without a copy, and no statement has created root there yet; see root.go.
+	LacksRoot bool `json:"lacks_root,omitempty"`
+
 	Writer  string `json:"writer"`  // the gateway that holds the lease
 	Expires uint64 `json:"expires"` // the timestamp at which the lease expires
 	// Revision is incremented by every write. It identifies a write whose commit outcome was undetermined.

@@ -230,7 +230,9 @@ func TestEventKeepsItsTimeZone(t *testing.T) {
 	r := newFixture(t, 1)
 	defer r.startWriter(r.log)()
 	r.exec("SET time_zone = '+09:00'; CREATE EVENT e ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01 03:00:00' DO SELECT 1")
-	r.next() // CREATE DATABASE
+	for range 3 { // CREATE DATABASE, and the definer with its privileges
+		r.next()
+	}
 	tx, err := r.reader.Next(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, "+09:00", tx.Statement.TimeZone)

@@ -49,7 +49,7 @@ func TestSchemaChangesAreGeneratedFromDefinitions(t *testing.T) {
 		{"CREATE TABLE c (a INT REFERENCES k (id), FOREIGN KEY (a) REFERENCES ORDERS (id))",
 			"CREATE TABLE c ( a int(11) DEFAULT NULL, .* REFERENCES Orders (id) ) .*"},
 		{"CREATE TEMPORARY TABLE tmp (a INT); DROP TABLE tmp, C", "DROP TABLE c"},
-		{"CREATE VIEW v AS SELECT ORDERS.id FROM orders",
+		{"CREATE VIEW v AS SELECT ORDERS.id FROM orders", ": CREATE USER .*'root'@'%' ACCOUNT LOCK .* | : GRANT ALL .* | " +
 			"CREATE ALGORITHM=UNDEFINED " + definer + "SQL SECURITY DEFINER VIEW v (id) AS SELECT Orders.id FROM Orders"},
 		{"CREATE TRIGGER tr BEFORE INSERT ON ORDERS FOR EACH ROW SET @a = 1",
 			"CREATE " + definer + "TRIGGER tr BEFORE INSERT ON Orders FOR EACH ROW SET @a = 1"},

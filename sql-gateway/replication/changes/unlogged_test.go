@@ -31,9 +31,9 @@ func TestSQLLogBinOmitsChanges(t *testing.T) {
 		"CALL p(); SET sql_log_bin = 1; UPDATE t SET n = 'x' WHERE id = 1")
 	defer r.startWriter(r.open("writer"))()
 	logged := strings.Split(r.logged("DO 1"), " | ")
-	require.Len(t, logged, 6, "%q", logged)
-	require.Contains(t, logged[3], "CREATE DATABASE seen")
-	require.Equal(t, []string{"t ->8,0", "t 1,1>1,x"}, logged[4:])
+	require.Len(t, logged, 8, "%q", logged)
+	require.Contains(t, logged[5], "CREATE DATABASE seen")
+	require.Equal(t, []string{"t ->8,0", "t 1,1>1,x"}, logged[6:])
 	var rows int
 	require.NoError(t, r.db.QueryRow("SELECT (SELECT COUNT(*) FROM t) + (SELECT COUNT(*) FROM c)").Scan(&rows))
 	require.Equal(t, 5+6, rows)

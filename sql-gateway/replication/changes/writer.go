@@ -171,7 +171,7 @@ func (s *Store) create(ctx context.Context, txn *kvclient.Txn, lastFile uint32) 
 	if now.SomeTable(func(*schema.Table) bool { return true }) {
 		c.Oldest = 2
 	}
-	c.Next = c.Oldest
+	c.Next, c.LacksRoot = c.Oldest, c.Oldest == 1
 	return c, s.rotate(ctx, txn, c)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
+	"github.com/scree-db/scree/sql-gateway/replication/changes"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
 
@@ -201,7 +202,7 @@ func (a *assembler) statement(h *replication.EventHeader, ev *replication.QueryE
 	a.open.defines = a.open.defines || s.kind == schemaScope
 	conversion, converted := partitionConversion(parts, string(ev.Schema))
 	switch t := a.open; {
-	case st.uncommitted:
+	case st.uncommitted, a.version.Scree && s.kind == serverScope && strings.HasSuffix(text, changes.RootMark):
 	case conversion != "" && (!a.filter.excludes(s) || a.filter.includes(converted)):
 		return sqlerr.NotSupported("MariaDB's ALTER TABLE ... %s at a replication source: %s", conversion, st.Text)
 	case a.filter.excludes(s):
