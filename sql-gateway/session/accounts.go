@@ -5,6 +5,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/exec/accounts"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/sql-gateway/meta/privilege"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/replication/changes"
 )
@@ -34,7 +35,10 @@ func (e command) changeAccounts() error {
 			if logged.Statement, err = accounts.Logged(d, stmt, text, s.gw.Catalog.Current(), s.vars, s.parser.mode); err != nil {
 				return err
 			}
-			return d.CheckSystemUsers(s.access())
+			if err := d.CheckSystemUsers(s.access()); err != nil {
+				return err
+			}
+			return d.CheckDefiners(s.access(), accounts.Operation(stmt), privilege.Definers(s.gw.Catalog.Current()))
 		})
 	if err != nil {
 		return err

@@ -131,6 +131,17 @@ func Edit(d *account.Draft, node ast.StmtNode) error {
 	return sqlerr.NotSupported("this account management statement")
 }
 
+// Operation names a statement that creates, drops or renames accounts, for its errors.
+func Operation(node ast.StmtNode) string {
+	switch node.(type) {
+	case *ast.DropUserStmt:
+		return "DROP USER"
+	case *ast.RenameUserStmt:
+		return "RENAME USER"
+	}
+	return "CREATE USER"
+}
+
 // NewContext returns the settings and schema lookups that a statement of user depends on. db is the current database.
 func NewContext(c *catalog.Catalog, g *sysvar.Globals, now time.Time, user account.Name, db string) *account.Context {
 	text := func(name string) string {

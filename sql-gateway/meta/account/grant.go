@@ -201,7 +201,7 @@ func (d *Draft) Revoke(stmt *ast.RevokeStmt) error {
 	if err != nil {
 		return err
 	}
-	everything := g.all && g.DB == "" && g.Privileges&GrantOption != 0 // REVOKE ALL PRIVILEGES, GRANT OPTION
+	everything := g.all && g.DB == "" // as in MySQL, REVOKE ALL ON *.* equals REVOKE ALL PRIVILEGES, GRANT OPTION
 	for _, spec := range stmt.Users {
 		name := d.name(spec.User)
 		a := d.edit(name)
@@ -247,9 +247,6 @@ func (a *Account) revoke(g *Grant) error {
 		db.Privileges &^= g.Privileges
 	default:
 		a.Global &^= g.Privileges
-		if g.all {
-			clear(a.Dynamic)
-		}
 		for _, name := range g.Dynamic {
 			delete(a.Dynamic, name)
 		}

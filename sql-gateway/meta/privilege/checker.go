@@ -70,5 +70,11 @@ func (c *Checker) RequireDefiner(definer *auth.UserIdentity) error {
 	if !c.isOther(definer) {
 		return nil
 	}
-	return c.requireGlobal(account.Super, "SUPER or SET_USER_ID", account.SetUserID)
+	if err := c.requireGlobal(account.Super, "SUPER or SET_USER_ID", account.SetUserID); err != nil {
+		return err
+	}
+	if d := c.definer(account.NewName(definer.Username, definer.Hostname).Plain()); d != nil && d.access.Has(0, account.SystemUser) {
+		return c.requireGlobal(0, account.SystemUser, account.SystemUser)
+	}
+	return nil
 }

@@ -37,6 +37,7 @@ const (
 	HasMaterialization
 	HasVectorIndex
 	MayNeedMigration
+	HasDefiner // a view, or a table with triggers
 	traitCount
 )
 
@@ -47,7 +48,7 @@ func entryOf(t *Table) *Entry {
 		traits: [traitCount]bool{
 			HasLocks: len(t.Locks) > 0, HasDeferredKeys: len(t.Deferred) > 0, HasTTL: t.TTL != nil,
 			HasPolicy: len(t.PolicyNames()) > 0, HasMaterialization: t.IsMaterialized(), HasVectorIndex: len(t.Vectors) > 0,
-			MayNeedMigration: t.mayNeedMigration(),
+			MayNeedMigration: t.mayNeedMigration(), HasDefiner: t.View != nil || len(t.Triggers) > 0,
 		},
 		partNames: t.partNames(), foreignKeys: t.ForeignKeys, referencedBy: t.ReferencedBy, pinned: t,
 	}
