@@ -10,12 +10,12 @@ import (
 
 // keepStoredValues skips the recomputation of stored generated columns whose expression and inputs do not change. Their values may
 // depend on the session that wrote the row, and new index entries have to match them. If ignoresWidening is set, an input
-// whose type only becomes wider does not count as changed.
-func (c *rowCopier) keepStoredValues(ignoresWidening, strict bool) {
+// whose type only becomes wider does not count as changed. It returns which columns are new or may change.
+func (c *rowCopier) keepStoredValues(ignoresWidening, strict bool) (changed []bool) {
 	if !c.local.HasExpressions {
-		return
+		return nil
 	}
-	changed := make([]bool, len(c.columns))
+	changed = make([]bool, len(c.columns))
 	for i, col := range c.columns {
 		if col.from < 0 {
 			changed[i] = true
@@ -33,6 +33,23 @@ func (c *rowCopier) keepStoredValues(ignoresWidening, strict bool) {
 		keeps := !c.new.Fields[column].IsVirtual() && (!changed[column] || !c.rewrites)
 		c.columns[column].unused = c.columns[column].unused || !keeps // the former value need not fit the new type
 		return keeps
+	})
+	return changed
+}
+
+// validateNewExpressions refuses the rows for which a new check, or a value that is newly stored or indexed, cannot be computed
+// exactly. Other expressions only warn: their rows have been accepted before.
+func (c *rowCopier) validateNewExpressions(changed []bool) {
+	old, t := c.old.Schema, c.new.Schema
+	c.local.Validate(func(i int) bool {
+		if !t.Columns[i].IsVirtual() {
+			return changed[i]
+		}
+		return t.IsKeyPart(i) && (changed[i] || !old.IsKeyPart(c.columns[i].from))
+	}, func(i int) bool {
+		return !slices.ContainsFunc(old.Checks, func(was *schema.Check) bool {
+			return !was.Idle && schema.SameExpr(old, was.Expr, t, t.Checks[i].Expr)
+		})
 	})
 }
 

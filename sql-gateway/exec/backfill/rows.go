@@ -100,7 +100,10 @@ func newRowCopier(env *dml.Env, old *schema.Table, job *catalog.Job) (*rowCopier
 	if job.Settings.SkipsChecks {
 		c.local.ExcludeChecks()
 	}
-	c.keepStoredValues(job.Settings.KeepsGenerated, env.Strict)
+	changed := c.keepStoredValues(job.Settings.KeepsGenerated, env.Strict)
+	if job.Settings.ValidatesExpressions && env.Strict {
+		c.validateNewExpressions(changed)
+	}
 	if err := c.findVolatile(); err != nil {
 		return nil, err
 	}

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/dag"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
@@ -200,5 +202,30 @@ func (t *Table) ExcludeGenerated(skip func(column int, reads []int) bool) {
 func (t *Table) ExcludeChecks() {
 	if t.HasExpressions {
 		clear(t.tg.rules.checks)
+	}
+}
+
+// Validate makes Compute fail, as a strict INSERT does, if certain expressions truncate a value or divide by zero. These are the
+// generated columns and CHECK constraints that column and check select by their offsets, and the virtual columns that they read.
+func (t *Table) Validate(column, check func(offset int) bool) {
+	if !t.HasExpressions {
+		return
+	}
+	strict := *t.tg.env.Plan.Expr
+	strict.Flags &^= dag.FlagInSelect | dag.FlagTruncateAsWarning | dag.FlagOverflowAsWarning
+	if strict.Flags |= dag.FlagInInsert; t.tg.env.mode(mysql.ModeErrorForDivisionByZero) {
+		strict.Flags &^= dag.FlagDivideByZeroAsWarning
+	}
+	var read []int
+	validate := func(r *tableExpr) { r.ctx, r.compiled, r.build, read = &strict, nil, nil, append(read, r.Reads...) }
+	for i, r := range t.tg.rules.checks {
+		if r != nil && check(i) {
+			validate(r)
+		}
+	}
+	for _, r := range slices.Backward(t.tg.rules.computed) {
+		if f := t.Fields[r.column]; f.Generated != nil && (column(r.column) || f.IsVirtual() && slices.Contains(read, r.column)) {
+			validate(r)
+		}
 	}
 }

@@ -83,7 +83,7 @@ func (c *Catalog) AlterTable(ctx context.Context, stmt *ast.AlterTableStmt, sett
 		job := jobOf(ctx, a, old, rewrites)
 		job.Scope = held.request.ids
 		settings.TruncatesFractions, settings.RoundsLikeMySQL = repetition.TruncatesFractions, repetition.RoundsLikeMySQL
-		settings.KeepsGenerated = repetition.KeepsGenerated
+		settings.KeepsGenerated, settings.ValidatesExpressions = repetition.KeepsGenerated, ctx.Value(repetitionKey{}) == nil
 		job.Renumber, job.Query, job.Settings = renumbered, stmt.Text(), settings
 		warnings, err := c.rebuild(ctx, held, job)
 		return append(a.Warnings, warnings...), err

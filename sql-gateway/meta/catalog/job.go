@@ -108,6 +108,9 @@ type Settings struct {
 	KeepsGenerated bool `json:"keeps_generated,omitempty"`
 	// SkipsChecks copies rows that violate CHECK constraints.
 	SkipsChecks bool `json:"skips_checks,omitempty"`
+	// ValidatesExpressions has new checks, keys and stored columns refuse the rows that an INSERT in SQLMode would. It is not set for
+	// the statement of a replication source, which has accepted its rows.
+	ValidatesExpressions bool `json:"validates_expressions,omitempty"`
 }
 
 // Repetition describes how ALTER TABLE repeats the statement of a replication source.
