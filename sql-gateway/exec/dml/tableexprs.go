@@ -199,6 +199,9 @@ func (te *tableExprs) readsChanged(r *tableExpr, changed []bool) bool {
 // apply computes the generated columns of new or updated rows and checks the constraints, before the rows are encoded. It returns
 // the positions of the rows that IGNORE skips.
 func (te *tableExprs) apply(rows [][]datum.Datum, conv *convert.Converter, touched []bool) (bad []int, err error) {
+	if err := te.checkUniqueZones(touched); err != nil {
+		return nil, err
+	}
 	if conv.AllowNull { // the triggers that might have replaced a NULL have run
 		conv = new(*conv)
 		conv.AllowNull = false

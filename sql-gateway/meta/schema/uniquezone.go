@@ -11,10 +11,10 @@ import (
 )
 
 // checkUniqueZones warns about a new unique index in which duplicates depend on the time zone. Indexes store virtual columns as
-// computed in UTC, so REPLACE may delete rows that are not duplicates in the session's zone.
+// computed in UTC, so sessions in other zones cannot write its columns.
 func (b *tableBuilder) checkUniqueZones() error {
 	for _, ix := range b.Table.Keys() {
-		depends, err := b.Table.uniquenessDependsOnZone(ix)
+		depends, err := b.Table.UniquenessDependsOnZone(ix)
 		if err != nil {
 			return err
 		}
@@ -24,7 +24,7 @@ func (b *tableBuilder) checkUniqueZones() error {
 		if b.old != nil {
 			keys := b.old.Keys()
 			if i := slices.IndexFunc(keys, func(o *Index) bool { return o.ID == ix.ID || o.Name == ix.Name }); i >= 0 {
-				existed, err := b.old.uniquenessDependsOnZone(keys[i])
+				existed, err := b.old.UniquenessDependsOnZone(keys[i])
 				if err != nil {
 					return err
 				}
@@ -34,12 +34,13 @@ func (b *tableBuilder) checkUniqueZones() error {
 			}
 		}
 		b.Warnings = append(b.Warnings, Warnf(mysql.ErrNotSupportedYet,
-			"UNIQUE index '%s' finds duplicates in UTC, not in the session's time zone; index a STORED column instead", ix.Name))
+			"UNIQUE index '%s' finds duplicates in UTC, so only sessions in UTC can write it; index a STORED column instead", ix.Name))
 	}
 	return nil
 }
 
-func (t *Table) uniquenessDependsOnZone(ix *Index) (bool, error) {
+// UniquenessDependsOnZone reports whether rows can be duplicates in ix in one time zone and not in another.
+func (t *Table) UniquenessDependsOnZone(ix *Index) (bool, error) {
 	if !ix.Unique {
 		return false, nil
 	}
