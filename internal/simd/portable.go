@@ -37,6 +37,8 @@ func expandSymbolsVector(_, _ []byte, _ *Symbols) (read, written int)     { retu
 func accumulateVector[T Narrow | uint64]([]T, T, T) (done int)            { return 0 }
 func hashVector(_, _ []uint64) (done int)                                 { return 0 }
 
+func sumFloatsVector(*[FloatParts]float64, []float64) (exact bool, done int) { return true, 0 }
+
 func dotVector(_, _ []byte) (sum float64, done int)             { return 0, 0 }
 func squaredDistanceVector(_, _ []byte) (sum float64, done int) { return 0, 0 }
 func cosineVector(_, _ []byte) (ab, aa, bb float64, done int)   { return 0, 0, 0, 0 }

@@ -246,3 +246,18 @@ func testAccumulate[T Narrow](t *testing.T) {
 		requireSame(t, want, values)
 	})
 }
+
+func TestSumFloats(t *testing.T) {
+	forEachLength(t, func(g *generator, n int) {
+		values, spread := allocate[float64](g, n), oneOf(g, 1, 20, 60, 2000)
+		for i := range values {
+			values[i] = math.Ldexp(g.Float64()-0.5, g.IntN(spread)-spread/3)
+		}
+		var want, got [FloatParts]float64
+		exact := sumFloatsScalar(&want, values)
+		require.Equal(t, exact, SumFloats(&got, values))
+		if exact {
+			require.Equal(t, want, got)
+		}
+	})
+}
