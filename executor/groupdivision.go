@@ -22,6 +22,9 @@ func (fn *funcPlan) ignoresOrder() bool {
 		tipb.ExprType_ApproxCountDistinct, agg.TypePercentileCont, agg.TypePercentileDisc:
 		return len(fn.f.OrderBy) == 0
 	}
+	if agg.IsVariance(fn.f.Tp) || agg.IsBivariate(fn.f.Tp) {
+		return len(fn.f.OrderBy) == 0
+	}
 	return fn.merge && !isCostly(*fn) && fn.f.Tp != agg.TypeWasm
 }
 
@@ -147,10 +150,9 @@ func (p *groupPlan) hasSimpleStates() bool {
 		switch fn.f.Tp {
 		case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg, tipb.ExprType_Min, tipb.ExprType_Max, tipb.ExprType_First:
 			return false
-		case agg.TypePercentileCont, agg.TypePercentileDisc, tipb.ExprType_VarPop, tipb.ExprType_VarSamp, tipb.ExprType_StddevPop,
-			tipb.ExprType_StddevSamp:
-			return p.env.Partial // a partial aggregation could split their groups, which changes the digits of a variance
+		case agg.TypePercentileCont, agg.TypePercentileDisc:
+			return p.env.Partial
 		}
-		return true
+		return !agg.IsVariance(fn.f.Tp)
 	})
 }

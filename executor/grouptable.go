@@ -81,10 +81,13 @@ func (p *groupPlan) addFunc(f *tipb.Expr, exprs *exprSet) error {
 	if fn.partial && fn.isWhole() {
 		return &expr.UnsupportedError{What: "aggregate " + f.Tp.String() + " with DISTINCT or ORDER BY in parts"}
 	}
+	if fn.partial {
+		fn.f = agg.AsPartial(f)
+	}
 	if err := fn.addArgs(exprs); err != nil {
 		return err
 	}
-	state, err := agg.PartialTypes(f)
+	state, err := agg.PartialTypes(fn.f)
 	if err != nil {
 		return err
 	}
@@ -225,7 +228,8 @@ type groupTable struct {
 	funcs   []aggFunc
 	grouper *agg.Grouper // nil: one group of all rows, or each row is one
 	groups  []uint32
-	count   int // of groups
+	firsts  []arrow.Array // scratch space for update
+	count   int           // of groups
 	// bytewise means that the grouper ignores collations, see compareBytes.
 	bytewise bool
 }
@@ -292,14 +296,24 @@ func (t *groupTable) add(cols []arrow.Array, rows int) error {
 	return t.update(groups, cols)
 }
 
-func (t *groupTable) update(groups []uint32, cols []arrow.Array) error {
+func (t *groupTable) update(groups []uint32, cols []arrow.Array) (err error) {
+	t.firsts = t.firsts[:0]
 	for i := range t.funcs {
-		if err := t.funcs[i].add(groups, cols); err != nil {
-			return err
+		if f := &t.funcs[i]; f.mergesFirst() {
+			t.firsts = append(t.firsts, cols[f.args[0]])
 		}
 	}
-	return nil
+	for i := 0; i < len(t.funcs) && err == nil; i++ {
+		if f := &t.funcs[i]; f.mergesFirst() {
+			err = f.Accumulator.(*agg.First).MergeAmong(groups, cols[f.args[0]], t.firsts)
+		} else {
+			err = f.add(groups, cols)
+		}
+	}
+	return err
 }
+
+func (fn *funcPlan) mergesFirst() bool { return fn.merge && fn.f.Tp == tipb.ExprType_First }
 
 func (f *aggFunc) add(groups []uint32, cols []arrow.Array) error {
 	for k, at := range f.args {

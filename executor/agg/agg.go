@@ -72,12 +72,9 @@ func newPlain(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (Accumula
 	case tipb.ExprType_Min, tipb.ExprType_Max:
 		return newExtreme(f, args[0])
 	case tipb.ExprType_First:
-		return &first{in: args[0], out: f.FieldType, values: column.NewBuilder(args[0], 0)}, nil
+		return &First{in: args[0], out: f.FieldType, values: column.NewBuilder(args[0], 0)}, nil
 	case tipb.ExprType_Agg_BitAnd, tipb.ExprType_Agg_BitOr, tipb.ExprType_Agg_BitXor:
 		return newBits(f, args[0])
-	case tipb.ExprType_Std, tipb.ExprType_Stddev, tipb.ExprType_StddevPop, tipb.ExprType_StddevSamp, tipb.ExprType_VarPop,
-		tipb.ExprType_VarSamp, tipb.ExprType_Variance:
-		return newVariance(f, args)
 	case tipb.ExprType_GroupConcat:
 		return newConcat(f, args, ctx)
 	case tipb.ExprType_JsonArrayAgg, tipb.ExprType_JsonObjectAgg:
@@ -87,6 +84,9 @@ func newPlain(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (Accumula
 	case TypeWasm:
 		return newWasm(f, args, ctx)
 	default:
+		if IsVariance(f.Tp) {
+			return newVariance(f, args)
+		}
 		if IsAnalytical(f.Tp) {
 			return newAnalytical(f, args)
 		}
@@ -112,9 +112,16 @@ func oneColumn(a arrow.Array, err error) ([]arrow.Array, error) { return []arrow
 
 // PartialTypes are the columns of f's partial state: Avg gives count (BIGINT) and sum, the variances and ApproxCountDistinct
 // one binary string, all others one column of f's type. The sum of an average has the type of its argument widened by 22 digits.
+// For sums of floating-point numbers, see ExactStateType.
 func PartialTypes(f *tipb.Expr) ([]*tipb.FieldType, error) {
 	if f.FieldType == nil {
 		return nil, unsupported(f, "without a result type")
+	}
+	if hasExactState(f) {
+		if f.Tp == tipb.ExprType_Avg {
+			return []*tipb.FieldType{bigint(), ExactStateType()}, nil
+		}
+		return []*tipb.FieldType{ExactStateType()}, nil
 	}
 	switch f.Tp {
 	case tipb.ExprType_Avg:
@@ -130,14 +137,14 @@ func PartialTypes(f *tipb.Expr) ([]*tipb.FieldType, error) {
 			sum = sumType(arg)
 		}
 		return []*tipb.FieldType{bigint(), sum}, nil
-	case tipb.ExprType_Std, tipb.ExprType_Stddev, tipb.ExprType_StddevPop, tipb.ExprType_StddevSamp, tipb.ExprType_VarPop,
-		tipb.ExprType_VarSamp, tipb.ExprType_Variance:
-		return []*tipb.FieldType{momentsType()}, nil
 	case tipb.ExprType_ApproxCountDistinct:
 		return []*tipb.FieldType{sketchType()}, nil
 	case TypeWasm:
 		return []*tipb.FieldType{wasm.StateType()}, nil
 	default:
+		if IsVariance(f.Tp) {
+			return []*tipb.FieldType{momentsType()}, nil
+		}
 		if IsAnalytical(f.Tp) {
 			return []*tipb.FieldType{AnalyticalStateType()}, nil
 		}

@@ -45,7 +45,8 @@ func IsPercentile(tp tipb.ExprType) bool {
 	return tp >= TypePercentileCont && tp <= TypeApproxPercentile
 }
 
-// IsAnalytical reports whether tp is one of the functions above. The partial state of each is one column of AnalyticalStateType.
+// IsAnalytical reports whether tp is one of the functions above. The partial state of each is one column of AnalyticalStateType
+// or ExactStateType.
 func IsAnalytical(tp tipb.ExprType) bool {
 	return IsBivariate(tp) || IsPercentile(tp) || tp == TypeMaxBy || tp == TypeMinBy
 }

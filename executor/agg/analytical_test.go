@@ -104,19 +104,15 @@ func TestQuickselect(t *testing.T) {
 
 // Co-moments keep their digits if the mean is far greater than the spread, and a correlation survives huge and tiny values.
 func TestCoMomentsAreStable(t *testing.T) {
-	var parts [3]coMoments
+	rng := rand.New(rand.NewPCG(1, 2))
+	var xs, ys []float64
 	for i := range 3000 {
-		parts[i/1000].add(1e12+float64(i%2), 1e12-float64(i%2))
+		xs, ys = append(xs, 1e12+float64(i%2)), append(ys, 1e12-float64(i%2))
 	}
-	parts[0].merge(parts[1])
-	parts[0].merge(parts[2])
-	require.InEpsilon(t, -0.25, parts[0].result(TypeCovarPop), 1e-3)
+	require.InDelta(t, -0.25, inParts(t, rng, TypeCovarPop, ExactStateType(), ys, xs), 0)
 	for _, scale := range []float64{1e-120, 1, 1e120} {
-		var m coMoments
-		m.add(scale, scale)
-		m.add(2*scale, 3*scale)
-		m.add(3*scale, 2*scale)
-		require.InEpsilon(t, 0.5, m.result(TypeCorr), 1e-12)
+		xs, ys = []float64{scale, 2 * scale, 3 * scale}, []float64{scale, 3 * scale, 2 * scale}
+		require.InEpsilon(t, 0.5, inParts(t, rng, TypeCorr, ExactStateType(), ys, xs), 1e-12)
 	}
 	require.InDelta(t, 0, interpolateFloat(-math.MaxFloat64, math.MaxFloat64, 0.5), 0)
 }
@@ -132,7 +128,7 @@ func FuzzAnalyticalState(f *testing.F) {
 		require.NoError(f, err)
 		f.Add(uint8(i), val, []byte("\x0212345678abcdefgh"))
 		f.Add(uint8(i), val, []byte("\x01\x0c12345678\x00\x00\x00\x08"))
-		f.Add(uint8(i), val, make([]byte, coMomentsSize))
+		f.Add(uint8(i), val, make([]byte, 48))
 	}
 	mode := tipb.AggFunctionMode_FinalMode
 	f.Fuzz(func(_ *testing.T, result uint8, val, state []byte) {

@@ -24,22 +24,15 @@ type avg struct {
 }
 
 func newAvg(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
-	a := &avg{out: f.FieldType}
 	in := args[0]
 	if Merges(f) {
 		if len(args) < 2 {
 			return nil, unsupported(f, "of a state without a sum")
 		}
 		in = args[1]
-		a.sum = in
-	} else {
-		a.sum = sumType(in)
 	}
-	if !isNumber(in) {
-		return nil, unsupported(f, "of strings")
-	}
-	a.summer = newSummer(in)
-	return a, nil
+	s, state, err := newSummer(f, in)
+	return &avg{summer: s, sum: state, out: f.FieldType}, err
 }
 
 func (a *avg) Resize(groups int) {
@@ -82,7 +75,7 @@ func (a *avg) Final(from, to int) (arrow.Array, error) {
 		var err error
 		switch s := a.summer.(type) {
 		case *realSum:
-			err = appendReal(b, s.sums[g]/float64(n))
+			err = appendReal(b, s.sums.rounded(g)/float64(n))
 		case *exactSum:
 			err = s.appendMean(b, g, n)
 		}

@@ -55,11 +55,10 @@ func newDistinct(f *tipb.Expr, args []*tipb.FieldType, ctx *expr.Context) (*Dist
 // isDivisible holds for functions that do not mind the order of values.
 func isDivisible(tp tipb.ExprType) bool {
 	switch tp {
-	case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg, tipb.ExprType_Agg_BitXor, tipb.ExprType_Std, tipb.ExprType_Stddev,
-		tipb.ExprType_StddevPop, tipb.ExprType_StddevSamp, tipb.ExprType_VarPop, tipb.ExprType_VarSamp, tipb.ExprType_Variance:
+	case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Avg, tipb.ExprType_Agg_BitXor:
 		return true
 	}
-	return IsAnalytical(tp)
+	return IsVariance(tp) || IsAnalytical(tp)
 }
 
 // Divisible tells whether the set may be drained: the function gives the same for values in whatever order.

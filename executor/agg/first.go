@@ -1,36 +1,44 @@
 package agg
 
 import (
+	"slices"
+
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
 )
 
-// first is FIRST: the value of a group's first row, NULL or not.
-type first struct {
+// First is FIRST: the value of a group's first row, NULL or not.
+type First struct {
 	in, out *tipb.FieldType
 	values  *column.Builder // in order of arrival
 	at      []int32         // 1 + the group's position in values; 0: no row yet
 	fresh   []int32
 }
 
-func (f *first) Resize(groups int) { f.at = grow(f.at, groups) }
-func (f *first) Bytes() int64      { return f.values.Bytes() + int64(4*cap(f.at)) }
+func (f *First) Resize(groups int) { f.at = grow(f.at, groups) }
+func (f *First) Bytes() int64      { return f.values.Bytes() + int64(4*cap(f.at)) }
 
-func (f *first) Update(groups []uint32, args []arrow.Array) error {
-	return f.take(groups, args[0], false)
+func (f *First) Update(groups []uint32, args []arrow.Array) error {
+	return f.take(groups, args[0], nil)
 }
 
-// Merge passes over NULL, which a part without rows has, too.
-func (f *first) Merge(groups []uint32, state []arrow.Array) error {
-	return f.take(groups, state[0], true)
+// Merge is MergeAmong for the only FIRST of an aggregation.
+func (f *First) Merge(groups []uint32, state []arrow.Array) error {
+	return f.MergeAmong(groups, state[0], state[:1])
 }
 
-func (f *first) take(groups []uint32, values arrow.Array, skipNull bool) error {
+// MergeAmong merges values. all has the states of every FIRST of the aggregation, which thus take their values from the same row.
+// They pass over a part in which all are NULL, because it may have no rows.
+func (f *First) MergeAmong(groups []uint32, values arrow.Array, all []arrow.Array) error {
+	return f.take(groups, values, all)
+}
+
+func (f *First) take(groups []uint32, values arrow.Array, states []arrow.Array) error {
 	f.fresh = f.fresh[:0]
 	for i, g := range groups {
-		if f.at[g] == 0 && !(skipNull && values.IsNull(i)) {
+		if f.at[g] == 0 && (states == nil || slices.ContainsFunc(states, func(a arrow.Array) bool { return a.IsValid(i) })) {
 			f.fresh = append(f.fresh, int32(i))
 			f.at[g] = int32(f.values.Len() + len(f.fresh))
 		}
@@ -41,9 +49,9 @@ func (f *first) take(groups []uint32, values arrow.Array, skipNull bool) error {
 	return nil
 }
 
-func (f *first) Partial(from, to int) ([]arrow.Array, error) { return oneColumn(f.Final(from, to)) }
+func (f *First) Partial(from, to int) ([]arrow.Array, error) { return oneColumn(f.Final(from, to)) }
 
-func (f *first) Final(from, to int) (arrow.Array, error) {
+func (f *First) Final(from, to int) (arrow.Array, error) {
 	rows := make([]int32, 0, to-from)
 	for _, at := range f.at[from:to] {
 		rows = append(rows, at-1)

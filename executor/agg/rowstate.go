@@ -41,6 +41,9 @@ func StateOfRows(
 // rowsAsState is the fast path of StateOfRows, which needs no accumulator. It applies to COUNT, SUM, AVG, MIN, MAX and FIRST if the
 // state is a count or a widening of the argument. Otherwise it returns nil.
 func rowsAsState(f *tipb.Expr, types []*tipb.FieldType, cols []arrow.Array, rows int) []arrow.Array {
+	if hasExactState(f) {
+		return nil
+	}
 	switch f.Tp {
 	case tipb.ExprType_Count:
 		if !Merges(f) {

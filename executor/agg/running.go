@@ -34,7 +34,7 @@ func (c *count) Run(restart []bool, before Accumulator, at int) error {
 }
 
 // runTotals is Run for one number a group. total is that of the group before the first.
-func runTotals[T int64 | float64](vals []T, restart []bool, total T) {
+func runTotals(vals []int64, restart []bool, total int64) {
 	for g, again := range restart {
 		if again {
 			total = 0
@@ -110,16 +110,6 @@ func (s *exactSum) join(g uint32, of *exactSum, at int) error {
 		return nil
 	}
 	return s.addWide(g, of.wide[at])
-}
-
-func (s *realSum) run(restart []bool, before summer, at int) error {
-	total, n := 0.0, int64(0)
-	if from, ok := before.(*realSum); ok {
-		total, n = from.sums[at], from.n[at]
-	}
-	runTotals(s.sums, restart, total)
-	runTotals(s.n, restart, n)
-	return nil
 }
 
 // Run implements Runner.

@@ -24,6 +24,7 @@ func TestRun(t *testing.T) {
 		case in == realType || in == widestType || f.Tp == tipb.ExprType_Min || f.Tp == tipb.ExprType_Max:
 			f.FieldType = in
 		}
+		f.Children = []*tipb.Expr{{Tp: tipb.ExprType_ColumnRef, FieldType: in}}
 		n := rapid.IntRange(2, 12).Draw(t, "groups")
 		restart := rapid.SliceOfN(rapid.Bool(), n, n).Draw(t, "restart")
 		restart[0] = true

@@ -170,13 +170,3 @@ func (s *sum128) add128(hi, lo uint64) {
 	s.lo, carry = bits.Add64(s.lo, lo, 0)
 	s.hi += int64(hi + carry)
 }
-
-func (s *realSum) addRun(run Run, a arrow.Array) error {
-	vals, total := floats(a, s.in), s.sums[run.Group]
-	for k := range run.N {
-		total += vals[run.at(k)]
-	}
-	s.sums[run.Group] = total
-	s.n[run.Group] += int64(run.N)
-	return nil
-}

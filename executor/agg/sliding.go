@@ -2,7 +2,6 @@ package agg
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -257,19 +256,14 @@ func (s *slidingDistinct) AppendResult(b *column.Builder) error {
 	return err
 }
 
-// restart creates an empty total and makes all values pending. The key of a number is its encoded value. Floating-point values are
-// sorted, because their sum depends on the order.
+// restart creates an empty total and makes all values pending. The key of a number is its encoded value.
 func (s *slidingDistinct) restart() (err error) {
 	if s.total, err = s.newTotal(); err != nil {
 		return err
 	}
 	s.total.Resize(1)
 	s.pending.Reset()
-	keys := maps.Keys(s.counts)
-	if s.pending.Kind == column.Float64 {
-		keys = slices.Values(slices.Sorted(keys))
-	}
-	for key := range keys {
+	for key := range s.counts {
 		s.key = append(s.key[:0], key...)
 		if err := appendEncodedValue(s.pending, s.key); err != nil {
 			return err

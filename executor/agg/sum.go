@@ -1,7 +1,6 @@
 package agg
 
 import (
-	"math"
 	"math/bits"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -218,57 +217,6 @@ func appendNumber(b *column.Builder, d value.Decimal) error {
 	return nil
 }
 
-// realSum sums floats.
-type realSum struct {
-	in   *tipb.FieldType
-	sums []float64
-	n    []int64
-}
-
-func (s *realSum) Resize(groups int) { s.sums, s.n = grow(s.sums, groups), grow(s.n, groups) }
-func (s *realSum) Bytes() int64      { return int64(8*cap(s.sums) + 8*cap(s.n)) }
-
-func (s *realSum) add(groups []uint32, a arrow.Array) error {
-	vals := floats(a, s.in)
-	valid := column.NullBits(a)
-	simd.Prefetch(s.sums, groups)
-	simd.Prefetch(s.n, groups)
-	for i, g := range groups {
-		if column.IsValid(valid, i) {
-			s.sums[g] += vals[i]
-			s.n[g]++
-		}
-	}
-	return nil
-}
-
-func (s *realSum) column(from, to int, out *tipb.FieldType) (arrow.Array, error) {
-	b := column.NewBuilder(out, to-from)
-	for g := from; g < to; g++ {
-		if s.n[g] == 0 {
-			b.AppendNull()
-		} else if err := appendReal(b, s.sums[g]); err != nil {
-			return nil, err
-		}
-	}
-	return b.Detach(), nil
-}
-
-func appendReal(b *column.Builder, v float64) error {
-	if math.IsInf(v, 0) || math.IsNaN(v) {
-		return outOfRange(b.Type)
-	}
-	if b.Kind == column.Float64 {
-		b.AppendFloat64(v)
-		return nil
-	}
-	d, err := value.DecimalFromFloat64(v)
-	if err != nil {
-		return err
-	}
-	return appendNumber(b, d)
-}
-
 // summer is what sum and average share.
 type summer interface {
 	Resize(groups int)
@@ -280,27 +228,35 @@ type summer interface {
 	run(restart []bool, before summer, at int) error
 }
 
-func newSummer(in *tipb.FieldType) summer {
-	if column.KindOf(in) == column.Float64 {
-		return &realSum{in: in}
+// newSummer returns the summer of f for values or states of type in, and the type of its state.
+func newSummer(f *tipb.Expr, in *tipb.FieldType) (summer, *tipb.FieldType, error) {
+	types, err := PartialTypes(f)
+	if err != nil {
+		return nil, nil, err
 	}
-	return &exactSum{in: in, scale: scaleOf(in)}
+	switch state := types[len(types)-1]; {
+	case column.KindOf(in) == column.Float64 || Merges(f) && IsExactState(in):
+		return new(realSum), state, nil
+	case isNumber(in) && isNumber(state):
+		return &exactSum{in: in, scale: scaleOf(in)}, state, nil
+	}
+	return nil, nil, unsupported(f, "of strings")
 }
 
-// sum is SUM: exact for integers and decimals, else in floating point. The sum of no values is NULL.
+// sum is SUM. That of floating-point numbers is their exact sum, rounded once. The sum of no values is NULL.
 type sum struct {
 	summer
-	out *tipb.FieldType
+	state, out *tipb.FieldType
 }
 
 func newSum(f *tipb.Expr, args []*tipb.FieldType) (Accumulator, error) {
-	if !isNumber(args[0]) {
-		return nil, unsupported(f, "of strings")
-	}
-	return &sum{summer: newSummer(args[0]), out: f.FieldType}, nil
+	s, state, err := newSummer(f, args[0])
+	return &sum{summer: s, state: state, out: f.FieldType}, err
 }
 
 func (s *sum) Update(groups []uint32, args []arrow.Array) error { return s.add(groups, args[0]) }
 func (s *sum) Merge(groups []uint32, state []arrow.Array) error { return s.add(groups, state[0]) }
 func (s *sum) Final(from, to int) (arrow.Array, error)          { return s.column(from, to, s.out) }
-func (s *sum) Partial(from, to int) ([]arrow.Array, error)      { return oneColumn(s.Final(from, to)) }
+func (s *sum) Partial(from, to int) ([]arrow.Array, error) {
+	return oneColumn(s.column(from, to, s.state))
+}

@@ -44,6 +44,10 @@ type AggFunc struct {
 	Percentile  agg.Percentile
 }
 
+// SumsFloats reports whether f adds up floating-point numbers. Its results for the parts of a group are rounded, so they do not
+// give that for the whole group.
+func (f *AggFunc) SumsFloats() bool { return len(f.Args) > 0 && agg.SumsFloats(f.Tp, f.Args[0].Type) }
+
 // FirstRow returns the function that passes on the value of c in one row of each group.
 func FirstRow(c *scalar.Column) *AggFunc {
 	return &AggFunc{Tp: tipb.ExprType_First, Name: "firstrow", Args: []*scalar.Expr{scalar.Ref(c)}, Out: c}
@@ -74,7 +78,7 @@ func splittable(tp tipb.ExprType) bool {
 		agg.TypeWasm, agg.TypeMaxBy, agg.TypeMinBy, agg.TypeApproxPercentile: // the state of an exact percentile is all of its input
 		return true
 	}
-	return agg.IsBivariate(tp)
+	return agg.IsVariance(tp) || agg.IsBivariate(tp)
 }
 
 // Shape tells whether a grouping has DISTINCT aggregates, and whether all its functions can be split.

@@ -122,8 +122,12 @@ func passesRows(p Node) bool {
 	return false
 }
 
+// pushableAggs reports whether the stores can compute the partial states of splittable functions. Those of release 0.8.0 cannot for
+// a variance.
 func (pl *Planner) pushableAggs(list []*logical.AggFunc) bool {
-	return !slices.ContainsFunc(list, func(f *logical.AggFunc) bool { return !pl.pushable(f.Args) })
+	return !slices.ContainsFunc(list, func(f *logical.AggFunc) bool {
+		return !pl.pushable(f.Args) || pl.Superseded && agg.IsVariance(f.Tp)
+	})
 }
 
 func (pl *Planner) wholeAgg(n *logical.Aggregate, child Node, rows float64) Node {
@@ -167,7 +171,7 @@ func (pl *Planner) halves(n *logical.Aggregate, rows float64) (root, part *Aggre
 		case tipb.ExprType_Avg:
 			pf.Args = []*scalar.Expr{
 				partial(f, tipb.ExprType_Count, "count", scalar.WithFlag(scalar.ConstIntType(21), column.FlagNotNull, 0)),
-				partial(f, tipb.ExprType_Sum, "sum", scalar.SumType(f.Args[0].Type)),
+				partial(f, tipb.ExprType_Sum, "sum", pl.stateType(f, scalar.SumType(f.Args[0].Type))),
 			}
 		case tipb.ExprType_ApproxCountDistinct: // which has a sketch for its state
 			pf.Args = []*scalar.Expr{partial(f, f.Tp, f.Name, scalar.BinaryType(1+8*agg.SketchMax))}
@@ -178,7 +182,7 @@ func (pl *Planner) halves(n *logical.Aggregate, rows float64) (root, part *Aggre
 			if agg.IsAnalytical(f.Tp) {
 				state = agg.AnalyticalStateType()
 			}
-			pf.Args = []*scalar.Expr{partial(f, f.Tp, f.Name, state)}
+			pf.Args = []*scalar.Expr{partial(f, f.Tp, f.Name, pl.stateType(f, state))}
 		}
 		root.Aggs = append(root.Aggs, pf)
 	}
@@ -192,6 +196,15 @@ func (pl *Planner) halves(n *logical.Aggregate, rows float64) (root, part *Aggre
 	}
 	part.Base = pl.newBase("HashAgg", cols, rows)
 	return root, part
+}
+
+// stateType returns the type of the partial state of f, which is plain unless f sums floating-point numbers. Stores of release
+// 0.8.0 round those sums.
+func (pl *Planner) stateType(f *logical.AggFunc, plain *tipb.FieldType) *tipb.FieldType {
+	if f.SumsFloats() && !pl.Superseded {
+		return agg.ExactStateType()
+	}
+	return plain
 }
 
 // dedupShare is the part of the rows that has to be duplicates for dedupAgg to be worth its while on the stores.

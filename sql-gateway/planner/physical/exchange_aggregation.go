@@ -60,7 +60,8 @@ func (d *distributor) aggregate(p *Aggregate, want demand) (a alternatives) {
 			a.offer(grouped)
 		default:
 			d.offerShuffled(&a, s, needs.flow(s.rows, p.Child.Basics().Cols), groupInput{needs, p.Keys, func() *Aggregate { return p }}, p)
-			if p.Mode == tipb.AggFunctionMode_CompleteMode && !distinct && d.Enabled(optimization.AggregationPushdown) {
+			if p.Mode == tipb.AggFunctionMode_CompleteMode && !distinct && d.pushableAggs(n.Aggs) &&
+				d.Enabled(optimization.AggregationPushdown) {
 				d.offerTwoPhases(&a, s, p, n)
 			}
 		}

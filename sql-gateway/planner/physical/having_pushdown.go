@@ -63,7 +63,9 @@ func partialEquivalents(final *Aggregate) map[*scalar.Column]*scalar.Expr {
 	for _, f := range final.Aggs {
 		switch f.Tp {
 		case tipb.ExprType_Count, tipb.ExprType_Sum, tipb.ExprType_Min, tipb.ExprType_Max, tipb.ExprType_First:
-			same[f.Out] = f.Args[0]
+			if !f.SumsFloats() {
+				same[f.Out] = f.Args[0]
+			}
 		}
 	}
 	for i, k := range final.Keys {

@@ -165,7 +165,7 @@ func (r *Rewriter) foreignKeyTo(n logical.Node, used scalar.ColumnSet) []*scalar
 func isDecomposable(f *logical.AggFunc) bool {
 	switch f.Tp {
 	case tipb.ExprType_Sum, tipb.ExprType_Count, tipb.ExprType_Min, tipb.ExprType_Max:
-		return !f.Distinct && len(f.Args) == 1
+		return !f.Distinct && len(f.Args) == 1 && !f.SumsFloats()
 	}
 	return false
 }

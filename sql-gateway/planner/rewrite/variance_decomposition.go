@@ -6,7 +6,6 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/opcode"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -16,21 +15,19 @@ const (
 	// varianceMinGroupRows is the minimum average group size. For smaller groups, computing the variance from the sums costs more
 	// than it saves.
 	varianceMinGroupRows = 4
-	// varianceMaxDigits and varianceMaxScale bound the argument type, so that the sum of squares times the count fits in a decimal.
-	varianceMaxDigits = 20
-	varianceMaxScale  = column.MaxScale / 2
+	// varianceMaxDigits bounds the argument type, so that DOUBLE holds all of its values.
+	varianceMaxDigits = 15
 )
 
 // decomposeVariances computes variances and standard deviations from a count, a sum and a sum of squares (rule
-// variance_decomposition). These are exact, so the result does not depend on the row order. They are also decomposable, so the
-// stores and eager aggregation can compute them in parts.
+// variance_decomposition). Sums of integers cost less than those of floating-point numbers, and eager aggregation can compute them
+// in parts. The result has the same digits, because it is rounded at the same steps.
 //
-// Precondition: the function is not DISTINCT, and its argument is a non-volatile integer or decimal whose squares cannot overflow.
-// The input is large. The groups are not tiny, or eager aggregation can keep many string keys out of them. Small inputs keep the
-// original function, whose last digits agree with MySQL's.
+// Precondition: the function is not DISTINCT, and its argument is a non-volatile integer that DOUBLE holds exactly. The input is
+// large. The groups are not tiny, or eager aggregation can keep many string keys out of them.
 //
 //	Aggregate[k; VAR_POP(x)](t)
-//	=>  Project[k, (n*q - s*s) / (n*n)](Aggregate[k; COUNT(x) AS n, SUM(x) AS s, SUM(x*x) AS q](t))
+//	=>  Project[k, (n*q - s*s) / n / n](Aggregate[k; COUNT(x) AS n, SUM(x) AS s, SUM(x*x) AS q](t))
 //
 // It changes a in place and returns the projection, whose child the caller sets. It returns nil if the rule does not apply.
 func (r *Rewriter) decomposeVariances(a *logical.Aggregate) *logical.Project {
@@ -76,7 +73,7 @@ func exactVarianceArg(f *logical.AggFunc) *scalar.Expr {
 		return nil
 	}
 	digits, scale := scalar.DecimalShape(e.Args[0].Type)
-	if digits > varianceMaxDigits || scale > varianceMaxScale || e.Args[0].IsVolatile() {
+	if digits > varianceMaxDigits || scale > 0 || e.Args[0].IsVolatile() {
 		return nil
 	}
 	return e.Args[0]
@@ -102,8 +99,10 @@ func (r *Rewriter) varianceOf(to *logical.Aggregate, tp tipb.ExprType, x *scalar
 	}
 	c := exprChain{Rewriter: r}
 	numerator := c.arithmetic(opcode.Minus, c.arithmetic(opcode.Mul, n, squares), c.arithmetic(opcode.Mul, sum, sum))
-	denominator := c.arithmetic(opcode.Mul, c.asReal(n), c.arithmetic(opcode.Minus, n, correction))
-	e := c.arithmetic(opcode.Div, c.asReal(numerator), c.call("nullif", denominator, scalar.IntConst(0)))
+	divide := func(x, by *scalar.Expr) *scalar.Expr {
+		return c.arithmetic(opcode.Div, x, c.call("nullif", c.asReal(by), scalar.IntConst(0)))
+	}
+	e := divide(divide(c.asReal(numerator), n), c.arithmetic(opcode.Minus, n, correction))
 	if tp == tipb.ExprType_StddevPop || tp == tipb.ExprType_StddevSamp {
 		e = c.call("sqrt", e)
 	}

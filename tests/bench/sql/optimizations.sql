@@ -209,7 +209,7 @@ SELECT l_shipmode, COUNT(DISTINCT l_partkey) FROM lineitem GROUP BY 1 ORDER BY 1
 SELECT SUM(score + 1), SUM(score + 2), SUM(score + 3), SUM(score + 4), SUM(score + 5) FROM events;
 
 -- [variance_decomposition]
-SELECT l_shipmode, ROUND(STDDEV_SAMP(l_quantity), 6) FROM lineitem GROUP BY 1 ORDER BY 1;
+SELECT l_shipmode, ROUND(STDDEV_SAMP(l_linenumber), 6) FROM lineitem GROUP BY 1 ORDER BY 1;
 
 -- [aggregation_below_union]
 SELECT k, COUNT(*) FROM (SELECT l_returnflag AS k FROM lineitem UNION ALL SELECT o_orderstatus FROM orders) t GROUP BY k ORDER BY k;
