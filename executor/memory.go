@@ -13,6 +13,7 @@ type Memory struct {
 	limit  atomic.Int64 // 0: none
 	within *Memory
 	used   atomic.Int64
+	queued atomic.Int64 // the part of used that is on its way to an operator; see Queue
 	peak   atomic.Int64
 	active atomic.Int64 // accounts that draw on this one and have something charged
 	// observer is informed when the peak first exceeds largeBytes; it may be nil.
@@ -57,13 +58,13 @@ func (m *Memory) Grow(n int64) error {
 		return nil
 	}
 	used := m.charge(n)
-	if limit := m.limit.Load(); limit > 0 && used > limit && n > 0 {
+	if limit := m.limit.Load(); limit > 0 && used > limit && n > 0 && used-m.queued.Load() > limit {
 		m.charge(-n)
 		return m.exceeded()
 	}
 	if err := m.within.Grow(n); err != nil {
 		m.charge(-n)
-		if p := m.within; p.within == nil && used > p.limit.Load() {
+		if p := m.within; p.within == nil && used-m.queued.Load() > p.limit.Load() {
 			return p.exceededAlone()
 		}
 		return err
@@ -85,6 +86,40 @@ func (m *Memory) GrowSpare(n int64) bool {
 	}
 	m.notePeak(used)
 	return true
+}
+
+// Queue charges n bytes of rows that are read ahead of an operator, and reports whether there was spare memory for them. If not, it
+// charges them only if they are needed for progress. Such rows make operators spill, but never fail: only their reader can release
+// them, and reading ahead pauses until it has.
+func (m *Memory) Queue(n int64, needed bool) (spare bool) {
+	m.markQueued(n) // first, so that a concurrent Grow never counts them
+	if spare = m.GrowSpare(n); !spare && needed {
+		m.Overdraw(n)
+	} else if !spare {
+		m.markQueued(-n)
+	}
+	return spare
+}
+
+// Dequeue gives back n bytes that Queue has charged.
+func (m *Memory) Dequeue(n int64) {
+	m.Shrink(n)
+	m.markQueued(-n)
+}
+
+func (m *Memory) markQueued(n int64) {
+	for ; m != nil && n != 0; m = m.within {
+		m.queued.Add(n)
+	}
+}
+
+// hasSpare reports whether GrowSpare would charge n bytes.
+func (m *Memory) hasSpare(n int64) bool {
+	if m == nil {
+		return true
+	}
+	limit := m.limit.Load()
+	return (limit <= 0 || m.used.Load()+n <= limit/spillAbove) && m.within.hasSpare(n)
 }
 
 // charge counts n bytes here alone, and this account among those that are in use.
@@ -193,12 +228,15 @@ func (m *Memory) borrow(n, held int64) bool {
 	}
 	p := m.within
 	own, shared := m.limit.Load(), p.limit.Load()
-	if held > p.smallShare() || own > 0 && m.used.Load()+n > own || p.used.Load()+n > shared+shared/reserveShare {
+	if held > p.smallShare() || own > 0 && m.held()+n > own || p.held()+n > shared+shared/reserveShare {
 		return false
 	}
 	m.Overdraw(n)
 	return true
 }
+
+// held returns the charged bytes without the queued rows.
+func (m *Memory) held() int64 { return m.used.Load() - m.queued.Load() }
 
 // bound is what a query can hope for: its limit, or an even part of the process's memory; 0: there is no bound.
 func (m *Memory) bound() int64 {

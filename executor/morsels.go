@@ -271,17 +271,3 @@ func (r *ParallelReader) stop() error { return r.out.close() }
 
 // Close implements Operator.
 func (r *ParallelReader) Close() error { return errors.Join(r.stop(), r.Operator.Close()) }
-
-// MorselsOf returns batches that stay valid and are charged already as a pipeline. It returns nil if they have too few rows.
-func MorselsOf(fields []*tipb.FieldType, batches []Batch, env *Env) *Morsels {
-	rows := 0
-	for _, b := range batches {
-		rows += b.Len()
-	}
-	if rows < parallelThreshold(env.Expr) || !env.runsPipelines(optimization.ParallelJoin) {
-		return nil
-	}
-	return numberedMorsels(fields, len(batches), func(_ *Worker, i int) (Operator, error) {
-		return NewValues(fields, batches[i]), nil
-	})
-}

@@ -37,6 +37,7 @@ type keyedBatch struct {
 	Batch
 	keys []arrow.Array
 	rows [fanOut][]int32 // of each file
+	step int             // rows to stage at a time, so that frames stay small if keys are skewed or rows are wide
 }
 
 // newPartitions splits rows of the given types that have been split depth times before.
@@ -87,7 +88,7 @@ func (p *partitions) addPending(ctx context.Context, q scheduler.Query) error {
 	}
 	return q.ForEach(ctx, fanOut, func(_, i int) error {
 		for n := range batches {
-			for rows := range slices.Chunk(batches[n].rows[i], column.BatchSize/fanOut) { // frames stay small if keys are skewed
+			for rows := range slices.Chunk(batches[n].rows[i], batches[n].step) {
 				if err := p.addTo(i, batches[n].Batch, rows); err != nil {
 					return err
 				}
@@ -99,6 +100,7 @@ func (p *partitions) addPending(ctx context.Context, q scheduler.Query) error {
 
 // assign fills b.rows.
 func (p *partitions) assign(b *keyedBatch) error {
+	b.step = min(int(int64(p.frame)*int64(b.Rows)/(column.Size(b.Batch)+1))+1, column.BatchSize/fanOut)
 	if len(b.keys) == 0 {
 		b.rows[0] = selectedRows(nil, b.Batch, 0, b.Len())
 		return nil

@@ -61,7 +61,7 @@ func (s *serialParts) NextRows(ctx context.Context) (Batch, error) {
 				return Batch{}, err
 			}
 			s.bytes = p.Bytes
-			s.memory.Overdraw(s.bytes)
+			s.memory.Queue(s.bytes, true)
 		}
 		if b, err := s.part.NextRows(ctx); !errors.Is(err, io.EOF) {
 			return b, s.explain(err)
@@ -93,7 +93,7 @@ func (s *serialParts) closePart() error {
 	if s.part = nil; part == nil {
 		return nil
 	}
-	s.memory.Shrink(s.bytes)
+	s.memory.Dequeue(s.bytes)
 	return part.Close()
 }
 

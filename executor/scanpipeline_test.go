@@ -128,7 +128,7 @@ func TestHavingInWorkersKeepsQualifyingGroups(t *testing.T) {
 func TestWideScansHaveFewMorselsInProgress(t *testing.T) {
 	const limit, batchBytes = 1 << 30, 18 << 20
 	const fitting = limit / 2 / (batchCopies*batchBytes - workerBytes)
-	for size, want := range map[int64]int{1 << 20: 64 * morselsPerWorker, batchBytes: fitting + 1} {
+	for size, want := range map[int64]int{1 << 20: 64 * morselsPerWorker, batchBytes: fitting} {
 		env := testEnv()
 		env.Memory, env.Parallel = NewMemory(limit), testWorkers(64)
 		m := ScanMorsels(types(bigint), nil, slices.Repeat([]int64{size}, 500), nil, nil)

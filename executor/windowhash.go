@@ -12,8 +12,8 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
-	"github.com/scree-db/scree/codec/memcmp"
 	"github.com/scree-db/scree/executor/agg"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
 )
 
@@ -41,10 +41,13 @@ func isInAnyOrder(f *tipb.WindowFrame) bool {
 //
 //	input, appended to the log -> aggregation by k -> totals
 //	batches of the log         -> look up the totals of k -> ...
+//
+// If the totals do not fit in memory, the second pass sorts instead; see bySorting.
 type hashWindow struct {
 	env    *Env
 	fields []*tipb.FieldType
 	keys   []int // among the columns of the log: those of the input, then the computed keys
+	funcs  []*tipb.Expr
 	input  orderedInput
 	log    rowLog
 	groups Operator // the aggregation; nil once it is closed
@@ -65,13 +68,12 @@ func newHashWindow(d *tipb.Window, in Operator, env *Env) (*hashWindow, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &hashWindow{env: env, fields: slices.Clip(in.Fields()), keys: r.places, account: newAccount(env)}
+	w := &hashWindow{env: env, fields: slices.Clip(in.Fields()), keys: r.places, funcs: d.FuncDesc, account: newAccount(env)}
 	w.input = orderedInput{env: env, id: optimization.ParallelWindow, in: in, local: r, costly: r.computesKeys()}
 	w.log.types, w.log.dir = r.types, w.dir
 	groups := new(tipb.Aggregation)
 	for _, at := range r.places {
-		ref := &tipb.Expr{Tp: tipb.ExprType_ColumnRef, FieldType: r.types[at], Val: memcmp.AppendInt64(nil, int64(at))}
-		groups.GroupBy = append(groups.GroupBy, ref)
+		groups.GroupBy = append(groups.GroupBy, columnRef(r.types, at))
 	}
 	for _, f := range d.FuncDesc {
 		if f.GetFieldType() == nil {
@@ -87,7 +89,7 @@ func newHashWindow(d *tipb.Window, in Operator, env *Env) (*hashWindow, error) {
 	w.input.allowWorkers(d.PartitionBy, func(worker *Worker, in Operator) (Operator, error) {
 		return newSortReader(d.PartitionBy, in, worker.Env)
 	})
-	whole := &Env{Expr: env.Expr, Memory: env.Memory, Spill: env.Spill, Parallel: env.Parallel, Sequential: env.Sequential}
+	whole := w.innerEnv()
 	if env.Parallel.Width() <= 2 { // the input keeps the other core busy, so partitioning the rows would only cost time
 		whole.Sequential = true
 	}
@@ -95,12 +97,21 @@ func newHashWindow(d *tipb.Window, in Operator, env *Env) (*hashWindow, error) {
 	return w, err
 }
 
+// innerEnv returns an environment for operators that are part of w.
+func (w *hashWindow) innerEnv() *Env {
+	return &Env{Expr: w.env.Expr, Memory: w.env.Memory, Spill: w.env.Spill, Parallel: w.env.Parallel, Sequential: w.env.Sequential}
+}
+
 func (w *hashWindow) Fields() []*tipb.FieldType { return w.fields }
 func (w *hashWindow) AcceptMorsels()            { w.out.accepted = true }
 func (w *hashWindow) Lasting() bool             { return true }
 
 func (w *hashWindow) Close() error {
-	err := errors.Join(w.out.close(), w.closeGroups(), w.input.team.close(), w.input.in.Close(), w.log.close())
+	err := w.out.close()
+	if w.rest != nil {
+		err = errors.Join(err, w.rest.Close())
+	}
+	err = errors.Join(err, w.closeGroups(), w.input.team.close(), w.input.in.Close(), w.log.close())
 	w.account.close()
 	return err
 }
@@ -126,10 +137,17 @@ func (w *hashWindow) Next(ctx context.Context) (Batch, error) {
 
 // start computes the totals, and begins the second pass.
 func (w *hashWindow) start(ctx context.Context) error {
-	if err := w.aggregate(ctx); err != nil {
+	scan := &logPass{w: w, rows: w.log.newCursor()}
+	switch err := w.aggregate(ctx); {
+	case errors.Is(err, errManyTotals):
+		w.totals, w.index, w.totalBytes = nil, nil, 0
+		if w.rest, err = w.bySorting(scan); err != nil {
+			return err
+		}
+		return cmp.Or(w.log.spill(), w.set(0))
+	case err != nil:
 		return err
 	}
-	scan := &logPass{w: w, rows: w.log.newCursor()}
 	w.rest = &totalsLookup{Operator: scan, w: w, index: w.index}
 	if !w.env.runsPipelines(optimization.ParallelWindow) || w.log.end < int64(parallelThreshold(w.env.Expr)) {
 		return nil
@@ -153,15 +171,32 @@ func (w *hashWindow) charge() error {
 	return w.set(w.totalBytes)
 }
 
+// errManyTotals ends the first pass after the last row of the input.
+var errManyTotals = errors.New("executor: the totals of a window do not fit in memory")
+
+const (
+	// totalsShare is the part of the query's memory, 1/4, that the totals and their index may take.
+	totalsShare = 4
+	// indexEntryBytes estimates the size of the index for each partition, without its key.
+	indexEntryBytes = 32
+)
+
 // aggregate is the first pass.
 func (w *hashWindow) aggregate(ctx context.Context) error {
 	rows := newCollector(w.groups.Fields(), nil)
+	room := expr.Threshold(w.env.Expr, w.memory.Share(totalsShare, math.MaxInt64), 1<<10)
 	err := EachBatch(ctx, w.groups, func(b Batch) error {
-		err := rows.add(b)
+		if err := rows.add(b); err != nil {
+			return err
+		}
 		w.totalBytes = rows.bytes()
-		return cmp.Or(err, w.charge())
+		index := rowStage(rows.out[len(w.funcs):]).bytes() + indexEntryBytes*int64(rows.rows)
+		if w.dir != nil && w.totalBytes+index > room {
+			return errManyTotals
+		}
+		return w.charge()
 	})
-	if err = errors.Join(err, w.closeGroups()); err != nil {
+	if err = cmp.Or(w.closeGroups(), err); err != nil {
 		return err
 	}
 	cols := arrays(rows.out)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -42,6 +43,8 @@ type workerTeam struct {
 	running int
 	claimed int // the number of morsels so far
 	meter   teamMeter
+	// lastBytes is the memory of the last morsel, and the estimate for the next.
+	lastBytes int64
 	// short is set while memory is low, failed after the first error, and ended once the source has no more morsels.
 	short, failed, ended bool
 	interrupted          atomic.Bool // may be read without mu
@@ -149,6 +152,9 @@ func (t *workerTeam) wantsMorsel() bool {
 	if t.short {
 		ahead = 2
 	}
+	if memory := t.env.Memory; t.lastBytes > memory.Share(spillShare, math.MaxInt64) && !memory.hasSpare(t.lastBytes) {
+		ahead = 1
+	}
 	return !t.ended && !t.failed && !t.interrupted.Load() && len(t.tasks) < ahead
 }
 
@@ -190,16 +196,13 @@ func (t *workerTeam) add(m morsel, ok bool) {
 		return
 	}
 	t.charge(m.bytes)
+	t.lastBytes = m.bytes
 	t.tasks = append(t.tasks, &morselTask{morsel: m, number: t.claimed})
 	t.claimed++
 }
 
 // charge accounts for rows that exist already. The caller holds mu.
-func (t *workerTeam) charge(bytes int64) {
-	if t.short = !t.env.Memory.GrowSpare(bytes); t.short {
-		t.env.Memory.Overdraw(bytes)
-	}
-}
+func (t *workerTeam) charge(bytes int64) { t.short = !t.env.Memory.Queue(bytes, true) }
 
 // poll returns the oldest result, or an empty batch if that is not ready.
 func (t *workerTeam) poll() (b Batch, err error) {
@@ -221,7 +224,7 @@ func (t *workerTeam) poll() (b Batch, err error) {
 		return b, first.err
 	}
 	b = popBatch(&first.out)
-	t.env.Memory.Shrink(column.Size(b))
+	t.env.Memory.Dequeue(column.Size(b))
 	return b, nil
 }
 
@@ -337,7 +340,7 @@ func (t *workerTeam) finish(task *morselTask, err error) {
 	t.meter.countSteps(t.running, t.running-1)
 	t.running--
 	if task.running, task.done = false, err != nil; task.done {
-		t.env.Memory.Shrink(task.bytes)
+		t.env.Memory.Dequeue(task.bytes)
 		task.bytes = 0
 	}
 	if errors.Is(err, errMorselEnd) {
@@ -376,9 +379,9 @@ func (t *workerTeam) close() (err error) {
 		invariants.Failf("%d steps are running after the helpers have left", t.running)
 	}
 	for _, task := range t.tasks {
-		t.env.Memory.Shrink(task.bytes)
+		t.env.Memory.Dequeue(task.bytes)
 		for _, b := range task.out {
-			t.env.Memory.Shrink(column.Size(b))
+			t.env.Memory.Dequeue(column.Size(b))
 		}
 	}
 	for _, w := range t.workers {

@@ -131,7 +131,6 @@ func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Ope
 		}
 	}
 	s.ctx, s.cancel = context.WithCancel(waits.ReadAhead(ctx))
-	s.taken = make(chan struct{}, 1)
 	s.start(tasks)
 	return s, nil
 }
@@ -157,7 +156,7 @@ func (s *selector) runHere(ctx context.Context, t kvclient.Task) error {
 	out := &room.out
 	out.here, out.kept = true, room.kept[:0]
 	if err := s.run(t, out); err != nil {
-		s.req.Memory.Shrink(out.bytes)
+		s.req.Memory.Dequeue(out.bytes)
 		return err
 	}
 	s.streams = append(room.streams[:0], out)
@@ -178,7 +177,7 @@ func (s *selector) keep(b executor.Batch, out *stream) error {
 	if out.bytes+size > fewBytes {
 		return errNotFew
 	}
-	s.req.Memory.Overdraw(size)
+	s.req.Memory.Queue(size, true)
 	out.bytes += size
 	out.kept = append(out.kept, b)
 	return nil
@@ -206,10 +205,10 @@ type selector struct {
 	// read counts the bytes of the batches that the reader has finished. admitted is set once awaitAdmission has been called.
 	read     int64
 	admitted bool
-	// taken tells workers that wait for memory that the reader has given some back.
-	taken chan struct{}
 
-	mu sync.Mutex // guards Stats, Warn and what the streams have queued
+	mu sync.Mutex // guards Stats, Warn, taken and what the streams have queued
+	// taken is closed when the reader has taken a batch. It is nil unless a worker waits for that.
+	taken chan struct{}
 }
 
 var _ executor.Operator = (*selector)(nil)
@@ -342,7 +341,7 @@ func (s *selector) enqueue(own executor.Batch, out *stream) error {
 		return nil
 	case <-s.ctx.Done():
 		s.leave(out)
-		s.req.Memory.Shrink(size)
+		s.req.Memory.Dequeue(size)
 		return context.Cause(s.ctx)
 	}
 }
@@ -350,9 +349,9 @@ func (s *selector) enqueue(own executor.Batch, out *stream) error {
 // reserve charges a batch of a stream. Where memory is short, a batch waits for the reader to take those before it; one
 // that has none before it is what the reader waits for, and comes in any case.
 func (s *selector) reserve(size int64, out *stream) error {
-	for !s.admit(size, out) {
+	for taken := s.admit(size, out); taken != nil; taken = s.admit(size, out) {
 		select {
-		case <-s.taken:
+		case <-taken:
 		case <-s.ctx.Done():
 			return context.Cause(s.ctx)
 		}
@@ -360,33 +359,34 @@ func (s *selector) reserve(size int64, out *stream) error {
 	return nil
 }
 
-func (s *selector) admit(size int64, out *stream) bool {
+// admit charges a batch, or returns what to wait for.
+func (s *selector) admit(size int64, out *stream) <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if out.queued == 0 {
-		s.req.Memory.Overdraw(size)
-	} else if s.req.Memory.Grow(size) != nil {
-		return false
+	if needed := out.queued == 0; s.req.Memory.Queue(size, needed) || needed {
+		out.queued++
+		return nil
 	}
-	out.queued++
-	return true
+	if s.taken == nil {
+		s.taken = make(chan struct{})
+	}
+	return s.taken
 }
 
-// leave counts a batch that is no longer in a stream.
+// leave counts a batch that is no longer in a stream, and lets the workers try again.
 func (s *selector) leave(out *stream) {
 	s.mu.Lock()
-	out.queued--
-	s.mu.Unlock()
+	defer s.mu.Unlock()
+	if out.queued--; s.taken != nil {
+		close(s.taken)
+		s.taken = nil
+	}
 }
 
-// release gives back what the reader had, and lets a worker try again.
+// release gives back what the reader had.
 func (s *selector) release() {
-	s.req.Memory.Shrink(s.held)
+	s.req.Memory.Dequeue(s.held)
 	s.held = 0
-	select {
-	case s.taken <- struct{}{}:
-	default:
-	}
 }
 
 // finish reads what the store says after the last batch of a task.
@@ -489,16 +489,16 @@ func (s *selector) Close() error {
 	s.closeBroadcastParts()
 	for _, st := range s.streams {
 		for _, b := range st.kept {
-			s.req.Memory.Shrink(column.Size(b))
+			s.req.Memory.Dequeue(column.Size(b))
 		}
 		if st.here {
 			break
 		}
 		for b := range st.batches {
-			s.req.Memory.Shrink(column.Size(b))
+			s.req.Memory.Dequeue(column.Size(b))
 		}
 	}
-	s.req.Memory.Shrink(s.held)
+	s.req.Memory.Dequeue(s.held)
 	s.streams, s.held = nil, 0
 	return nil
 }

@@ -46,17 +46,17 @@ type lookupOp struct {
 	done   bool
 	pend   executor.Batch // index rows not yet taken
 	at     int
-	seen   map[string]struct{} // the keys so far, where several indexes may lead to a row; nil: one does
-	held   int64               // bytes of seen, about
+	seen   *executor.SeenKeys // the keys so far, where several indexes may lead to a row; nil: one does
 }
 
 // lookup opens an index look-up; ranges nil means those of the index's path.
 func (o *opener) lookup(p *physical.Lookup, ranges []kvclient.KeyRange) (*lookupOp, error) {
 	l := &lookupOp{o: o, p: p, fields: p.Types(), batch: expr.Threshold(o.env.Expr, lookupBatchMin, 2)}
 	if p.Merged != nil {
-		l.seen = map[string]struct{}{}
+		l.seen = executor.NewSeenKeys(o.env)
 	}
-	if first := p.Index.Scan.Path.First; first > 0 {
+	paged := p.Order == nil && p.Table.Scan.InKeyOrder // the batches decide the order, so they must not depend on the limit
+	if first := p.Index.Scan.Path.First; first > 0 && !paged {
 		l.batch = int(min(max(first, lookupBatchFirst), float64(l.batch)))
 	}
 	l.pace = o.paceOf(p)
@@ -127,9 +127,7 @@ func (l *lookupOp) lookAhead(ctx context.Context, most int) (few bool, err error
 func (l *lookupOp) Fields() []*tipb.FieldType { return l.fields }
 
 func (l *lookupOp) Close() error {
-	l.o.env.Memory.Shrink(l.held)
-	l.held = 0
-	err := l.index.Close()
+	err := errors.Join(l.index.Close(), l.seen.Close())
 	if l.rows != nil {
 		if rerr := l.rows.Close(); err == nil {
 			err = rerr
@@ -218,16 +216,7 @@ func (l *lookupOp) isNew(key []byte) (bool, error) {
 	if l.seen == nil {
 		return true, nil
 	}
-	if _, ok := l.seen[string(key)]; ok {
-		return false, nil
-	}
-	size := int64(len(key)) + seenOverhead
-	if err := l.o.env.Memory.Grow(size); err != nil {
-		return false, err
-	}
-	l.held += size
-	l.seen[string(key)] = struct{}{}
-	return true, nil
+	return l.seen.Add(key)
 }
 
 // key is that of the record that a row of the index leads to.

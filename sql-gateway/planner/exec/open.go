@@ -134,7 +134,9 @@ func (q *Query) open(ctx context.Context, rt Runtime, stats *RunStats) (executor
 	op, err := o.openRoot(q)
 	switch {
 	case err != nil:
-		o.releaseShared()
+		if releaseErr := o.releaseShared(); releaseErr != nil {
+			err = errors.Join(err, releaseErr)
+		}
 	case len(q.Shared) > 0:
 		op = &releaseOp{op, o}
 	}

@@ -24,25 +24,25 @@ type workingRows map[*logical.Recursive]*stepBlock
 
 // roundRows holds the rows that one round has added.
 type roundRows struct {
-	batches []executor.Batch
-	held    int64 // bytes charged to the query
+	*executor.RowStore
 	// row holds the round's first batch if that is a single row. The builders are reused every second round.
 	row   []*column.Builder
 	views []column.RowView
 	cols  []arrow.Array
 }
 
-func newRoundRows(types []*tipb.FieldType) *roundRows {
-	r := &roundRows{views: make([]column.RowView, len(types)), cols: make([]arrow.Array, len(types))}
+func newRoundRows(types []*tipb.FieldType, env *executor.Env) *roundRows {
+	r := &roundRows{RowStore: executor.NewRowStore(types, env)}
+	r.views, r.cols = make([]column.RowView, len(types)), make([]arrow.Array, len(types))
 	for _, ft := range types {
 		r.row = append(r.row, column.NewBuilder(ft, 1))
 	}
 	return r
 }
 
-// copyOf returns a dense copy of b that is valid until the rows are reset.
+// copyOf returns a dense copy of b that is valid until the rows are cleared.
 func (r *roundRows) copyOf(b executor.Batch) executor.Batch {
-	if b.Len() > 1 || len(r.batches) > 0 {
+	if b.Len() > 1 || r.Rows() > 0 {
 		return column.Compact(b)
 	}
 	for i, c := range r.row {
@@ -51,13 +51,6 @@ func (r *roundRows) copyOf(b executor.Batch) executor.Batch {
 		r.cols[i] = r.views[i].Of(c)
 	}
 	return executor.Batch{Cols: r.cols, Rows: 1}
-}
-
-// reset drops the rows, and releases their memory.
-func (r *roundRows) reset(memory *executor.Memory) {
-	memory.Shrink(r.held)
-	clear(r.batches)
-	r.batches, r.held = r.batches[:0], 0
 }
 
 // recursiveOp is the recursive union of a recursive CTE. It streams the rows of the seed, and then those of each round. Two buffers
@@ -72,9 +65,8 @@ type recursiveOp struct {
 	blocks            []*stepBlock
 	at                int
 	last, added       *roundRows
-	seen              map[string]struct{} // the keys of all rows so far, for UNION DISTINCT
-	seenBytes         int64
-	sel               []int32 // scratch space for dropSeen
+	seen              *executor.SeenKeys // the keys of all rows so far, for UNION DISTINCT
+	sel               []int32            // scratch space for dropSeen
 	key               []byte
 	rounds, maxRounds uint64
 	// out collects the rows of small rounds until it has want rows. want starts at 1 and doubles, so a LIMIT above wastes few
@@ -95,9 +87,10 @@ const (
 const errRecursionDepth = 3636
 
 func (o *opener) recursive(p *physical.Recursive) (executor.Operator, error) {
-	r := &recursiveOp{o: o, p: p, last: newRoundRows(p.Types()), added: newRoundRows(p.Types()), maxRounds: defaultDepth, want: 1}
+	r := &recursiveOp{o: o, p: p, maxRounds: defaultDepth, want: 1}
+	r.last, r.added = newRoundRows(p.Types(), o.env), newRoundRows(p.Types(), o.env)
 	if p.Node.Distinct {
-		r.seen = map[string]struct{}{}
+		r.seen = executor.NewSeenKeys(o.env)
 	}
 	if text, ok := o.plan.Vars.SysVar(varRecursionDepth, false); ok {
 		n, err := strconv.ParseUint(text, 10, 64)
@@ -176,9 +169,11 @@ func (r *recursiveOp) produce(ctx context.Context) (b executor.Batch, err error)
 
 // nextRound begins the next round. It returns io.EOF if the previous round added no rows.
 func (r *recursiveOp) nextRound() error {
-	r.last.reset(r.o.env.Memory)
+	if err := errors.Join(r.last.Clear(), r.added.Finish()); err != nil {
+		return err
+	}
 	*r.last, *r.added = *r.added, *r.last // swap the contents, because the blocks point to last
-	if len(r.last.batches) == 0 {
+	if r.last.Rows() == 0 {
 		return io.EOF
 	}
 	if r.rounds++; r.rounds > r.maxRounds {
@@ -200,17 +195,8 @@ func (r *recursiveOp) add(b executor.Batch) (executor.Batch, error) {
 		return executor.Batch{}, nil
 	}
 	own := r.added.copyOf(b)
-	size := column.Size(own)
-	if err := r.o.env.Memory.Grow(size); err != nil {
-		return b, err
-	}
-	r.added.held += size
-	r.added.batches = append(r.added.batches, own)
-	return own, nil
+	return own, r.added.Append(own)
 }
-
-// seenOverhead is the approximate size of a map entry, excluding the bytes of its key.
-const seenOverhead = 48
 
 // dropSeen narrows the selection of b to the rows that have not occurred before, and records them in r.seen.
 func (r *recursiveOp) dropSeen(b *executor.Batch) error {
@@ -225,26 +211,18 @@ func (r *recursiveOp) dropSeen(b *executor.Batch) error {
 				return err
 			}
 		}
-		if _, ok := r.seen[string(key)]; ok {
-			continue
-		}
-		size := int64(len(key)) + seenOverhead
-		if err := r.o.env.Memory.Grow(size); err != nil {
+		if isNew, err := r.seen.Add(key); err != nil {
 			return err
+		} else if isNew {
+			sel = append(sel, int32(row))
 		}
-		r.seenBytes += size
-		r.seen[string(key)] = struct{}{}
-		sel = append(sel, int32(row))
 	}
 	b.Sel, r.sel, r.key = sel, sel, key
 	return nil
 }
 
 func (r *recursiveOp) Close() error {
-	r.last.reset(r.o.env.Memory)
-	r.added.reset(r.o.env.Memory)
-	r.o.env.Memory.Shrink(r.seenBytes)
-	var errs []error
+	errs := []error{r.last.Clear(), r.added.Clear(), r.seen.Close()}
 	if r.seed != nil {
 		errs = append(errs, r.seed.Close())
 	}

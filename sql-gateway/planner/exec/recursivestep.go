@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -37,7 +38,6 @@ type stepBlock struct {
 	resident bool
 	produced bool // the resident operators have returned rows, so their hash tables are complete
 	finished bool // the resident operators will return no rows for any input
-	read     int  // batches of input that the current round has consumed
 }
 
 // errRoundEnd reports that the working table has no more rows in this round.
@@ -79,7 +79,6 @@ func (s *stepBlock) next(ctx context.Context, round uint64) (b executor.Batch, e
 	case err == nil:
 		s.produced = s.resident
 	case errors.Is(err, errRoundEnd):
-		s.read = 0
 		return b, io.EOF
 	case errors.Is(err, io.EOF):
 		s.finished = s.resident
@@ -90,7 +89,7 @@ func (s *stepBlock) next(ctx context.Context, round uint64) (b executor.Batch, e
 		if err := s.close(); err != nil {
 			return b, err
 		}
-		s.path, s.read = nil, 0
+		s.path = nil
 		return s.next(ctx, round)
 	}
 	return b, err
@@ -112,24 +111,31 @@ func (s *stepBlock) close() error {
 // workingTable returns an operator that reads the rows of the previous round.
 func (s *stepBlock) workingTable(p *physical.Working) executor.Operator {
 	if !s.resident {
-		return executor.NewValues(p.Types(), s.input.batches...)
+		return new(s.input.Reader())
 	}
-	return &workingStream{executor.NewValues(p.Types()), s}
+	return &workingStream{fields: p.Types(), input: s.input}
 }
 
 // workingStream is the working table of resident operators.
 type workingStream struct {
-	executor.Operator // empty; provides Fields and Close
-	block             *stepBlock
+	fields  []*tipb.FieldType
+	input   *roundRows
+	rows    executor.RowReader
+	reading bool // the current round has begun
 }
 
+func (w *workingStream) Fields() []*tipb.FieldType { return w.fields }
+func (w *workingStream) Close() error              { return w.rows.Close() }
+
 func (w *workingStream) Next(ctx context.Context) (executor.Batch, error) {
-	s := w.block
-	if s.read == len(s.input.batches) {
-		return executor.Batch{}, errRoundEnd
+	if !w.reading {
+		w.rows, w.reading = w.input.Reader(), true
 	}
-	s.read++
-	return s.input.batches[s.read-1], ctx.Err()
+	b, err := w.rows.Next(ctx)
+	if errors.Is(err, io.EOF) {
+		w.reading, err = false, cmp.Or(w.rows.Close(), errRoundEnd)
+	}
+	return b, err
 }
 
 // isResident reports whether p is one of the resident operators of the block. s may be nil.

@@ -1,11 +1,13 @@
 package exec
 
 import (
+	"cmp"
 	"context"
-	"io"
+	"errors"
 	"sync"
 
-	"github.com/scree-db/scree/codec/column"
+	"github.com/pingcap/tipb/go-tipb"
+
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -13,69 +15,63 @@ import (
 
 // sharedRows are the rows of a shared query in one run of a plan.
 type sharedRows struct {
-	mu      sync.Mutex
-	loaded  bool
-	outer   string // the values of the query's outer references for which it was loaded
-	batches []executor.Batch
-	held    int64 // bytes charged to the query
+	mu    sync.Mutex
+	outer string             // the values of the query's outer references for which it was loaded
+	store *executor.RowStore // nil unless it is loaded
 }
 
-// load returns the rows of the query. It runs the query unless it has run for the current values of its outer references.
-func (s *sharedRows) load(ctx context.Context, o *opener, q *physical.SharedPlan) ([]executor.Batch, error) {
+// open returns a reader of the rows. It runs the query unless that has run for the current values of its outer references.
+func (s *sharedRows) open(ctx context.Context, o *opener, q *physical.SharedPlan) (r executor.RowReader, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	outer := ""
 	for _, c := range q.Outer {
 		outer += o.bind(scalar.Ref(c)).Key()
 	}
-	if s.loaded && s.outer == outer {
-		return s.batches, nil
+	if s.store == nil || s.outer != outer {
+		if err := s.release(); err != nil {
+			return r, err
+		}
+		if err := s.load(ctx, o, q); err != nil {
+			return r, errors.Join(err, s.release())
+		}
+		s.outer = outer
 	}
-	s.release(o)
-	s.loaded, s.outer = false, outer
+	return s.store.Reader(), nil
+}
+
+func (s *sharedRows) load(ctx context.Context, o *opener, q *physical.SharedPlan) error {
 	sub := *o
 	sub.budget = nil // a fallback needs the rows too
 	op, err := sub.open(q.Plan)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	in := o.once(op)
-	err = s.drain(ctx, o, in)
-	if cerr := in.Close(); err == nil {
-		err = cerr
+	s.store = executor.NewRowStore(in.Fields(), o.env)
+	err = executor.EachBatch(ctx, in, func(b executor.Batch) error { return s.store.Append(retain(in, b)) })
+	if err = cmp.Or(err, in.Close()); err != nil {
+		return err
 	}
-	if s.loaded = err == nil; !s.loaded {
-		s.release(o)
-	}
-	return s.batches, err
+	return s.store.Finish()
 }
 
-func (s *sharedRows) release(o *opener) {
-	o.env.Memory.Shrink(s.held)
-	s.batches, s.held = nil, 0
-}
-
-func (s *sharedRows) drain(ctx context.Context, o *opener, op executor.Operator) error {
-	return executor.EachBatch(ctx, op, func(b executor.Batch) error {
-		own := retain(op, b)
-		size := column.Size(own)
-		if err := o.env.Memory.Grow(size); err != nil {
-			return err
-		}
-		s.held += size
-		s.batches = append(s.batches, own)
+func (s *sharedRows) release() error {
+	store := s.store
+	if s.store = nil; store == nil {
 		return nil
-	})
+	}
+	return store.Clear()
 }
 
 // sharedOp is one reader of shared rows.
 type sharedOp struct {
-	executor.Operator      // no rows: fields and Close
+	fields                 []*tipb.FieldType
 	o                      *opener
 	q                      *physical.SharedPlan
 	rows                   *sharedRows
 	loaded, acceptsMorsels bool
-	unread                 []executor.Batch
+	reader                 executor.RowReader
 }
 
 func (o *opener) sharedReader(p *physical.Shared) executor.Operator {
@@ -84,47 +80,41 @@ func (o *opener) sharedReader(p *physical.Shared) executor.Operator {
 		rows = &sharedRows{}
 		o.shared[p.Q] = rows
 	}
-	return &sharedOp{Operator: executor.NewValues(p.Types()), o: o, q: p.Q, rows: rows}
+	return &sharedOp{fields: p.Types(), o: o, q: p.Q, rows: rows}
 }
 
-func (s *sharedOp) AcceptMorsels() { s.acceptsMorsels = true }
-func (s *sharedOp) Lasting() bool  { return true }
+func (s *sharedOp) Fields() []*tipb.FieldType { return s.fields }
+func (s *sharedOp) Close() error              { return s.reader.Close() }
+func (s *sharedOp) AcceptMorsels()            { s.acceptsMorsels = true }
+func (s *sharedOp) Lasting() bool             { return true }
 
 func (s *sharedOp) Next(ctx context.Context) (executor.Batch, error) {
 	if !s.loaded {
 		var err error
-		if s.unread, err = s.rows.load(ctx, s.o, s.q); err != nil {
+		if s.reader, err = s.rows.open(ctx, s.o, s.q); err != nil {
 			return executor.Batch{}, err
 		}
 		if s.loaded = true; s.acceptsMorsels {
-			if m := executor.MorselsOf(s.Fields(), s.unread, s.o.env); m != nil {
-				s.unread = nil
+			if m := s.reader.Morsels(s.o.env); m != nil {
 				return executor.Batch{}, m
 			}
 		}
 	}
-	if len(s.unread) == 0 {
-		return executor.Batch{}, io.EOF
-	}
-	b := s.unread[0]
-	s.unread = s.unread[1:]
-	return b, nil
+	return s.reader.Next(ctx)
 }
 
-// releaseOp gives the memory of shared rows back at the end of the run.
+// releaseOp discards the shared rows at the end of the run.
 type releaseOp struct {
 	executor.Operator
 	o *opener
 }
 
-func (r *releaseOp) Close() error {
-	r.o.releaseShared()
-	return r.Operator.Close()
-}
+func (r *releaseOp) Close() error { return errors.Join(r.Operator.Close(), r.o.releaseShared()) }
 
-func (o *opener) releaseShared() {
+func (o *opener) releaseShared() (err error) {
 	for _, rows := range o.shared {
-		rows.release(o)
+		err = errors.Join(err, rows.release())
 	}
 	clear(o.shared)
+	return err
 }

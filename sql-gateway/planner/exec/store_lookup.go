@@ -32,7 +32,7 @@ type FindRequest struct {
 func canPushLookup(p *physical.Lookup) bool {
 	path := p.Index.Scan.Path
 	return p.Merged == nil && p.Order == nil && p.Index.Order == nil && path.First == 0 && path.Table.Partitioning == nil &&
-		p.Limit == nil && p.Index.Scan.Rows <= lookupBatchMin
+		p.Limit == nil && !p.Index.Scan.InKeyOrder && p.Index.Scan.Rows <= lookupBatchMin
 }
 
 // pushToStore sends the whole index lookup to the store of the index (rule store_lookup). That saves a round trip for the records
