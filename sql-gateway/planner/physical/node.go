@@ -54,7 +54,7 @@ func TypesOf(cols []*scalar.Column) []*tipb.FieldType {
 type (
 	Scan struct {
 		Base
-		// InKeyOrder is set if side effects are evaluated for the rows, which must then not arrive in an arbitrary order.
+		// InKeyOrder is set if the rows must not arrive in an arbitrary order, because of side effects or a LIMIT.
 		InKeyOrder bool
 		Scan       *logical.Scan
 		Path       *access.Path
@@ -496,6 +496,7 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 		if err != nil {
 			return nil, err
 		}
+		readInKeyOrder(child)
 		return &Limit{pl.newBase("Limit", child.Basics().Cols, float64(n.Count)), child, n.Offset, n.Count, n.Found}, nil
 	}
 	if n.Count == 0 {
@@ -524,6 +525,7 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 	if child, err = pl.firstGroups(n.Child, nil, total, pl.pushLimit(child, total)); err != nil {
 		return nil, err
 	}
+	readInKeyOrder(child)
 	rows := math.Min(child.Basics().Rows, float64(n.Count))
 	return pl.skipEntries(&Limit{pl.newBase("Limit", child.Basics().Cols, rows), child, n.Offset, n.Count, n.Found}, total), nil
 }
