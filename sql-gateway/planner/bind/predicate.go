@@ -55,8 +55,8 @@ func (b *builder) convertJSONBounds(operands []*scalar.Expr) (err error) {
 }
 
 func (c *clause) in(n *ast.PatternInExpr) (*scalar.Expr, error) {
-	if n.Sel != nil {
-		return c.inSubquery(n)
+	if sel := subqueryOfIn(n); sel != nil {
+		return c.inMark(n.Expr, sel, n.Not)
 	}
 	out, err := c.inList(n)
 	if err != nil || !n.Not {

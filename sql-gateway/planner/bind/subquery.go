@@ -218,10 +218,9 @@ func (c *clause) conjunct(node ast.ExprNode) (joined bool, err error) {
 			return c.existsJoin(n, not != n.Not)
 		}
 	case *ast.PatternInExpr:
-		if n.Sel == nil || c.readsAssignment(n.Sel) {
-			return false, nil
+		if sel := subqueryOfIn(n); sel != nil && !c.readsAssignment(sel) {
+			return true, c.inJoin(n.Expr, sel, not != n.Not)
 		}
-		return true, c.inJoin(n.Expr, n.Sel, not != n.Not)
 	case *ast.CompareSubqueryExpr:
 		switch {
 		case c.readsAssignment(n.R):
@@ -392,8 +391,14 @@ func (c *clause) inJoin(left, sel ast.ExprNode, not bool) error {
 	return nil
 }
 
-func (c *clause) inSubquery(n *ast.PatternInExpr) (*scalar.Expr, error) {
-	return c.inMark(n.Expr, n.Sel, n.Not)
+// subqueryOfIn returns the subquery that n searches, or nil if it has a list. The parser takes IN ((SELECT ...)) for a list.
+func subqueryOfIn(n *ast.PatternInExpr) ast.ExprNode {
+	if len(n.List) == 1 {
+		if sel, ok := astutil.Unparen(n.List[0]).(*ast.SubqueryExpr); ok {
+			return sel
+		}
+	}
+	return n.Sel
 }
 
 func (c *clause) inMark(left, sel ast.ExprNode, not bool) (*scalar.Expr, error) {
