@@ -22,9 +22,6 @@ func TestForeignSyntaxGetsAdvice(t *testing.T) {
 		for piece, wanted := range pieces {
 			out := s.run(fmt.Sprintf(statement, piece))
 			m := advice.FindStringSubmatch(out.err)
-			if len(out.warnings) > 0 {
-				m = advice.FindStringSubmatch(out.warnings[0])
-			}
 			if assert.NotNil(t, m, "%s: %v", piece, out) && assert.Contains(t, m[1], wanted, piece) && wanted != "AS type" {
 				assert.Empty(t, s.run(fmt.Sprintf(statement, m[1])).err, m[1])
 			}
@@ -49,6 +46,7 @@ func TestForeignSyntaxGetsAdvice(t *testing.T) {
 	try("SELECT 1, 2 FROM t %s", map[string]string{
 		"LIMIT 3 BY x": "QUALIFY", "ORDER BY x OFFSET 5": "LIMIT", "ORDER BY ALL": "ORDER BY 1", "ANTI JOIN u USING (x)": "NOT EXISTS",
 		"LEFT ANTI JOIN u USING (x)": "NOT EXISTS", "semi join u USING (x)": "EXISTS", "ASOF LEFT JOIN u USING (x)": "LATERAL",
+		"Full JoIn u ON TRUE":       "OUTER",
 		"POSITIONAL JOIN u":         "ROW_NUMBER",
 		"ANY LEFT JOIN u USING (x)": "LATERAL", "FULL JOIN u USING (x)": "OUTER",
 	})
@@ -61,7 +59,7 @@ func TestForeignSyntaxGetsAdvice(t *testing.T) {
 	for _, own := range []string{
 		"SELECT len(1)", "SELECT 1 FROM t AS anti JOIN u", "SELECT 1 FROM anti JOIN u", "SELECT 1 FROM t, anti JOIN u ON semi JOIN t v",
 		"SELECT 1 FROM t `anti` JOIN u", "SELECT 'a anti join b'", "CREATE TABLE numbers (n INT,,)", "SELECT x FROM t WHERE",
-		"CREATE TABLE p (n INT) PARTITION BY LIST (n n)",
+		"CREATE TABLE p (n INT) PARTITION BY LIST (n n)", "SELECT 1 FROM t full JOIN u ON full.x = u.x",
 	} {
 		require.NotContains(t, fmt.Sprint(s.run(own)), "in Scree", own)
 	}

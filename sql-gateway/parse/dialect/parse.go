@@ -61,8 +61,8 @@ func (p *Parser) Parse(text string) (stmt ast.StmtNode, err error) {
 		EachHint(stmt, decodeViewHint)
 	}
 	if !p.stored {
-		for _, warning := range syntax.JoinKindsAsAliases(plain, p.Mode) {
-			p.Warnings = append(p.Warnings, &sqlerr.Error{Code: mysql.ErrUnknown, Message: warning})
+		if message := syntax.JoinKindAsAlias(plain, p.Mode); message != "" {
+			return nil, &sqlerr.Error{Code: mysql.ErrNotSupportedYet, Message: message}
 		}
 	}
 	if p.Mode.HasNoBackslashEscapesMode() {

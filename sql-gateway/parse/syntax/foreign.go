@@ -134,11 +134,11 @@ func (ts Tokens) matchesForm(i int, words []string) bool {
 	return true
 }
 
-// JoinKindsAsAliases returns a warning for each word before JOIN that is a kind of join in other systems. In a text that has been
-// parsed, it is an alias, so that `a ANTI JOIN b` returns the opposite rows.
-func JoinKindsAsAliases(text string, mode mysql.SQLMode) (warnings []string) {
-	if !strings.Contains(text, "oin") && !strings.Contains(text, "OIN") { // this runs for each statement
-		return nil
+// JoinKindAsAlias returns an error message if a word before JOIN is a kind of join in other systems, or "". In a text that has been
+// parsed, that word is an alias, so that `a ANTI JOIN b` would return the opposite rows. It is meant as one if it qualifies a name.
+func JoinKindAsAlias(text string, mode mysql.SQLMode) string {
+	if !mentionsJoin(text) { // this runs for each statement
+		return ""
 	}
 	s := New(text, mode)
 	var before, word Token
@@ -147,19 +147,40 @@ func JoinKindsAsAliases(text string, mode mysql.SQLMode) (warnings []string) {
 			continue
 		}
 		for _, f := range foreignForms {
-			if kind, rest, _ := strings.Cut(f.pattern, " "); word.Is(kind) && IsOneOf(strings.ToLower(t.Text), rest) {
-				warning := "'" + word.Text + "' is the alias of a table here, not a kind of join; " + advicePrefix + f.own
-				if !slices.Contains(warnings, warning) {
-					warnings = append(warnings, warning)
-				}
+			kind, rest, _ := strings.Cut(f.pattern, " ")
+			if word.Is(kind) && IsOneOf(strings.ToLower(t.Text), rest) && !isQualifier(kind, text, mode) {
+				return "'" + word.Text + "' is not a kind of join, and needs AS if it is an alias; " + advicePrefix + f.own
 			}
 		}
 	}
-	return warnings
+	return ""
+}
+
+func mentionsJoin(text string) bool {
+	for _, first := range []string{"j", "J"} {
+		for _, rest, ok := strings.Cut(text, first); ok; _, rest, ok = strings.Cut(rest, first) {
+			if len(rest) >= 3 && strings.EqualFold(rest[:3], "oin") {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isQualifier reports whether a text has the word before a point.
+func isQualifier(word, text string, mode mysql.SQLMode) bool {
+	s := New(text, mode)
+	var before Token
+	for t := s.Next(); t.Kind != End; before, t = t, s.Next() {
+		if t.Is(".") && strings.EqualFold(strings.Trim(before.Text, "`\""), word) {
+			return true
+		}
+	}
+	return false
 }
 
 // endsTableName reports whether a word after t is an alias without AS, and neither a table nor a column.
 func endsTableName(t Token) bool {
-	return t.Is(")") || t.Kind == Name ||
-		t.Kind == Word && !IsOneOf(strings.ToLower(t.Text), "as|from|join|straight_join|update|using|on|and|or|not")
+	const keywords = "as|from|join|straight_join|update|ignore|low_priority|using|on|and|or|xor|not|like|regexp|rlike|div|mod|binary"
+	return t.Is(")") || t.Kind == Name || t.Kind == Word && !IsOneOf(strings.ToLower(t.Text), keywords)
 }
