@@ -62,7 +62,7 @@ func createTrigger(_ context.Context, q *request, t *Result) error {
 	text := schema.PortableTrigger(schema.CreateTriggerText(table, tr), table, tr)
 	text = q.programText(text, &tr.Origin, q.hasMode("ANSI_QUOTES"), headerNames+1) // the table
 	t.Add(tr.Name, sysvar.PortableSQLMode(tr.SQLMode), text,
-		definitionCharset(text, tr.Charset), tr.Collate, tr.DBCollate, time.UnixMicro(tr.Created))
+		definitionCharset(text, tr.Charset), tr.Collate, tr.DBCollate, time.UnixMicro(tr.Created).In(q.Location()))
 	return nil
 }
 

@@ -96,6 +96,10 @@ func (c *Catalog) AlterTable(ctx context.Context, stmt *ast.AlterTableStmt, sett
 			return nil, err
 		}
 	}
+	if a.Table.AutoColumn() != nil && len(a.Emptied) == len(old.PhysicalIDs()) { // as for TRUNCATE TABLE
+		a.Table.AutoIncStart = 1
+		a.Table.AutoIncEra++
+	}
 	if len(a.Emptied) > 0 {
 		if err := c.fenceOlderSnapshots(ctx, a.Table); err != nil {
 			return nil, err

@@ -48,7 +48,7 @@ func partitionRow(src *scope, t *schema.Table, id int64, name, position, method,
 	return Row{
 		catalogName, t.DB, t.Name, name, nil, position, nil, method, nil, expression, nil, description,
 		count, width, data, uint64(0), index, uint64(0),
-		time.Unix(t.Created, 0).UTC(), nil, nil, nil, comment, nil, nil, partition, policy,
+		time.Unix(t.Created, 0).In(src.Location()), nil, nil, nil, comment, nil, nil, partition, policy,
 	}
 }
 

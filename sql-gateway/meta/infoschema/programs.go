@@ -30,7 +30,8 @@ func triggers(src *scope) []Row {
 			rows = append(rows, Row{
 				catalogName, t.DB, tr.Name, tr.Event, catalogName, t.DB, t.Name, order[kind], nil, tr.Body, "ROW", tr.Timing,
 				nil, nil, "OLD", "NEW",
-				time.UnixMicro(tr.Created), sysvar.PortableSQLMode(tr.SQLMode), tr.Definer, tr.Charset, tr.Collate, tr.DBCollate,
+				time.UnixMicro(tr.Created).In(src.Location()),
+				sysvar.PortableSQLMode(tr.SQLMode), tr.Definer, tr.Charset, tr.Collate, tr.DBCollate,
 			})
 		}
 	})
@@ -74,7 +75,8 @@ func routines(src *scope) []Row {
 		row = append(row, of...)
 		rows = append(rows, append(row, routineBody(r), body, nil, r.Language(), "SQL",
 			YesNo(r.Deterministic), r.Access, nil, r.Security,
-			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), sysvar.PortableSQLMode(r.SQLMode), r.Comment, r.Definer,
+			time.UnixMicro(r.Created).In(src.Location()), time.UnixMicro(r.Modified).In(src.Location()),
+			sysvar.PortableSQLMode(r.SQLMode), r.Comment, r.Definer,
 			r.Charset, r.Collate, r.DBCollate))
 	})
 	return rows
@@ -135,7 +137,8 @@ func events(src *scope) []Row {
 			catalogName, r.DB, r.Name, r.Definer, s.TimeZone, "SQL", r.Body, kind,
 			timeOrNull(s.At, zone), TextOrNull(s.Every), TextOrNull(s.Unit), sysvar.PortableSQLMode(r.SQLMode),
 			timeOrNull(s.Starts, zone), timeOrNull(s.Ends, zone), compat.EventStatus(s.Status), completion,
-			time.UnixMicro(r.Created), time.UnixMicro(r.Modified), nil, r.Comment, int64(0),
+			time.UnixMicro(r.Created).In(src.Location()), time.UnixMicro(r.Modified).In(src.Location()),
+			nil, r.Comment, int64(0),
 			r.Charset, r.Collate, r.DBCollate,
 		})
 	}

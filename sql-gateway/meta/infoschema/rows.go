@@ -294,7 +294,7 @@ func tables(ctx context.Context, src *scope) ([]Row, error) {
 	for _, t := range entries {
 		if t.IsView {
 			rows = append(rows, Row{catalogName, t.DB, t.Name, "VIEW", nil, nil, nil, nil, nil, nil, nil, nil, nil, nil,
-				time.Unix(t.Created, 0).UTC(), nil, nil, nil, nil, nil, "VIEW", t.ID})
+				time.Unix(t.Created, 0).In(src.Location()), nil, nil, nil, nil, nil, "VIEW", t.ID})
 			continue
 		}
 		rows = append(rows, tableRow(src, t.Table(), autoInc))
@@ -305,7 +305,7 @@ func tables(ctx context.Context, src *scope) ([]Row, error) {
 func tableRow(src Source, t *schema.Table, autoInc func(*schema.Table) uint64) Row {
 	var engine, created any
 	if !t.Virtual {
-		engine, created = "InnoDB", time.Unix(t.Created, 0).UTC()
+		engine, created = "InnoDB", time.Unix(t.Created, 0).In(src.Location())
 	}
 	count, width, data, index := sizeOf(src, t, t.ID)
 	var auto any
