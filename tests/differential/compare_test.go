@@ -3,6 +3,7 @@ package differential
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -20,9 +21,12 @@ type settings struct {
 	stores  engine.FastPaths
 	// variation applies if session has SizeThresholds. It has no effect with -ours.
 	variation optimization.Variation
-	// memory is the limit of the statement in bytes, or 0. Operators spill to stay below it, and may fail if they cannot.
+	// memory is the limit of the statement in bytes, or 0. Operators spill to stay below it; see cannotSpill.
 	memory int
 }
+
+// cannotSpill reports whether a query has a function that needs all values of a group in memory. Others must not fail for memory.
+var cannotSpill = regexp.MustCompile(`GROUP_CONCAT|JSON_(ARRAY|OBJECT)AGG|MEDIAN|PERCENTILE|QUANTILE`).MatchString
 
 // setConfig is the statement that applies the settings of the stores.
 func (s settings) setConfig() string {
@@ -85,7 +89,8 @@ func (f *fixture) check(t *testing.T, s sqlgen.Statement) {
 func (f *fixture) compare(t *testing.T, s sqlgen.Statement) string {
 	list := []settings{f.lowered(f.local), {on: f.local}, f.subset()}
 	f.compared++
-	f.apply(t, settings{on: f.local, session: optimization.Set{}.With(f.optimizations...), stores: f.fastPaths})
+	plain := settings{on: f.local, session: optimization.Set{}.With(f.optimizations...), stores: f.fastPaths}
+	f.apply(t, plain)
 	want := f.local.runFresh(t, s)
 	if want.err != nil && (!s.MayFail || want.code() == 0) {
 		return fmt.Sprintf("fails without optimizations: %v", want.err)
@@ -95,12 +100,14 @@ func (f *fixture) compare(t *testing.T, s sqlgen.Statement) string {
 	}
 	for _, c := range list {
 		got := f.execute(t, c, s)
-		if diff := got.diff(want); diff != "" && (c.memory == 0 || got.code() != value.CodeMemoryQuota) {
+		if diff := got.diff(want); diff != "" && (c.memory == 0 || got.code() != value.CodeMemoryQuota || !cannotSpill(s.Query)) {
 			return fmt.Sprintf("is corrected by disabling [%s]: %s\n%s;\n%s; -- remote: %t, %+v",
 				f.suspects(t, c, s, want), diff, c.setConfig(), c.setSession(), c.on == f.remote, c.variation)
 		}
 	}
 	if f.oracle != nil && !s.NoOracle {
+		s.Rounds = true
+		want = f.execute(t, plain, s)
 		s.Query = cmp.Or(s.OracleQuery, s.Query)
 		if diff := want.diff(f.oracle.runFresh(t, s)); diff != "" {
 			return "differs from the MySQL oracle: " + diff

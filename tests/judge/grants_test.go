@@ -235,6 +235,7 @@ func (s *server) disconnect() { _ = s.conn.Raw(func(any) error { return driver.E
 
 // observe runs a part of a statement as the account. It returns the rows or the error, then the warnings, without the site's name.
 func (s *grantSite) observe(of sqlgen.Statement, text string) (seen []string, code uint16) {
+	of.Rounds = true
 	rows, err := textRows(s.t.Context(), s.user.conn, text)
 	if failed, ok := errors.AsType[*mysql.MySQLError](err); ok {
 		rows, code, err = []string{failed.Message}, failed.Number, nil

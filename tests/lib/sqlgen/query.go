@@ -21,6 +21,7 @@ type relation struct {
 	ordered bool
 	// forOracle is an equivalent of sql for MySQL, if that lacks a function.
 	forOracle string
+	rounds    bool // see Statement.Rounds
 }
 
 // source is a FROM clause.

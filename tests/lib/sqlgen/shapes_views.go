@@ -29,5 +29,7 @@ func (g *Generator) viewRollup() relation {
 			of("SUM", "r"), of("MIN", "b"), of("MAX", "sa"), of("MAX", "dt"), g.aggregate(keys),
 			value{kind: double}.withSQL("%s(%s)", pick(g, "VAR_POP", "STDDEV_SAMP"), t.col("r").sql))
 	}
-	return groupBy(g.exprs(keys, g.IntN(3)), []value{measure(), measure()}, s, pick(g, "", " WHERE "+g.predicate(keys, 1)))
+	r := groupBy(g.exprs(keys, g.IntN(3)), []value{measure(), measure()}, s, pick(g, "", " WHERE "+g.predicate(keys, 1)))
+	r.rounds = true // a view combines the rounded variances of its groups
+	return r
 }

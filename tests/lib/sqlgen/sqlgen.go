@@ -39,6 +39,8 @@ type Statement struct {
 	Arguments [][]string
 	// Matches says how to compare each column. Further columns must be identical.
 	Matches []Match
+	// Rounds ignores the last digits of Double columns, as a comparison with another engine must.
+	Rounds bool
 }
 
 // Match is a way to compare the fields of a column.
@@ -48,19 +50,19 @@ const (
 	Identical Match = iota
 	// Collated is for a string that represents a group of strings that are equal in their collation.
 	Collated
-	// Approximate is for a DOUBLE.
-	Approximate
+	// Double is for a DOUBLE, whose zero may have either sign.
+	Double
 )
 
 func newStatement(shape, change string, r relation) Statement {
-	s := Statement{Shape: shape, Change: change, Query: r.sql, OracleQuery: r.forOracle, Ordered: r.ordered}
+	s := Statement{Shape: shape, Change: change, Query: r.sql, OracleQuery: r.forOracle, Ordered: r.ordered, Rounds: r.rounds}
 	s.Matches = make([]Match, len(r.cols))
 	for i, c := range r.cols {
 		switch {
 		case c.representative:
 			s.Matches[i] = Collated
 		case c.kind == double:
-			s.Matches[i] = Approximate
+			s.Matches[i] = Double
 		}
 	}
 	return s
@@ -91,7 +93,7 @@ func (s Statement) Script() []string {
 }
 
 // Normalize returns a field of the i-th column without what SQL leaves unspecified: which of several equal strings represents a
-// group, and the last digits of a DOUBLE.
+// group, and the sign of a zero.
 func (s Statement) Normalize(i int, field sql.NullString) string {
 	switch {
 	case !field.Valid:
@@ -99,10 +101,12 @@ func (s Statement) Normalize(i int, field sql.NullString) string {
 	case i >= len(s.Matches):
 	case s.Matches[i] == Collated:
 		return strings.ReplaceAll(strings.ToLower(strings.TrimRight(field.String, " ")), "ä", "a")
-	case s.Matches[i] == Approximate:
-		if f, err := strconv.ParseFloat(field.String, 64); err == nil {
+	case s.Matches[i] == Double:
+		if f, err := strconv.ParseFloat(field.String, 64); err == nil && s.Rounds {
 			const offTies = 1 + 1e-11                           // a result such as 3458.296875 must not round by its last bit
 			return strconv.FormatFloat(f*offTies+0, 'g', 9, 64) // adding zero turns -0 into 0
+		} else if err == nil && f == 0 {
+			return "0"
 		}
 	}
 	return field.String

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// rounded makes a statistic independent of the order of its rows. The offset keeps exact results away from a tie.
-func rounded(call string) value {
-	return value{columnType: columnType{class: double, domain: smallDomain}}.with("ROUND(%s + 0.0001234567, 3)", call)
+// statistic returns a call whose result is a DOUBLE.
+func statistic(call string) value {
+	return value{columnType: columnType{class: double, domain: smallDomain}}.with("%s", call)
 }
 
 // aggregate returns a call of an aggregate function. over is "" or an OVER clause.
@@ -41,13 +41,16 @@ func (g *Generator) aggregate(from source, over string) value {
 		}
 		return total("%s(%s)%s", name, g.column(s, func(v value) bool { return v.class == integer }), over)
 	case 9:
-		return rounded(fmt.Sprintf("%s(%s)%s", pick(g, "VAR_POP", "VAR_SAMP", "STDDEV_POP", "STDDEV_SAMP"), small, over))
+		return statistic(fmt.Sprintf("%s(%s)%s", pick(g, "VAR_POP", "VAR_SAMP", "STDDEV_POP", "STDDEV_SAMP"), small, over))
 	case 10:
 		if over == "" {
 			return g.concatenation(from)
 		}
 	case 11, 12:
 		return g.analytical(from, over)
+	}
+	if number.class == double { // so that each addition has a rounding error
+		number = number.with("(%s * 0.1e0)", number)
 	}
 	sum := total("%s(%s%s)%s", pick(g, "SUM", "SUM", "AVG"), distinct, number, over)
 	sum.class = max(decimal, number.class)
@@ -81,9 +84,9 @@ func (g *Generator) analytical(from source, over string) value {
 	switch g.r.IntN(8) {
 	case 0:
 		name := pick(g, "COVAR_POP", "COVAR_SAMP", "REGR_AVGX", "REGR_AVGY", "REGR_COUNT")
-		return rounded(fmt.Sprintf("%s(%s, %s)%s", name, x, y, over))
+		return statistic(fmt.Sprintf("%s(%s, %s)%s", name, x, y, over))
 	case 1:
-		return rounded(fmt.Sprintf("%s(%s, %s)%s", pick(g, "CORR", "REGR_R2", "REGR_SLOPE", "REGR_INTERCEPT"), x, y, over))
+		return statistic(fmt.Sprintf("%s(%s, %s)%s", pick(g, "CORR", "REGR_R2", "REGR_SLOPE", "REGR_INTERCEPT"), x, y, over))
 	case 2:
 		v = g.column(s, func(v value) bool { return v.isNumber() || v.class == date || v.class == duration })
 		return v.grouped().with("QUANTILE_CONT(%s, %s)%s", v, fraction, over)
@@ -133,7 +136,7 @@ func (g *Generator) window(from source, partition string) value {
 	case 0:
 		return count("%s OVER (%s)", pick(g, "RANK()", "DENSE_RANK()"), byPeers)
 	case 1:
-		return rounded(pick(g, "PERCENT_RANK()", "CUME_DIST()") + " OVER (" + byPeers + ")")
+		return statistic(pick(g, "PERCENT_RANK()", "CUME_DIST()") + " OVER (" + byPeers + ")")
 	case 2:
 		return count("%s OVER (%s)", pick(g, "ROW_NUMBER()", "ROW_NUMBER()", "NTILE(3)", "NTILE(100)"), byRows)
 	case 3:

@@ -24,7 +24,7 @@ func (v value) String() string { return v.text }
 func (v value) match() sqlgen.Match {
 	switch {
 	case v.class == double:
-		return sqlgen.Approximate
+		return sqlgen.Double
 	case v.representative:
 		return sqlgen.Collated
 	}

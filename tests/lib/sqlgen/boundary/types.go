@@ -118,7 +118,7 @@ func (g *Generator) decimals(n int) columnType {
 		domain: g.numbers(n, new(big.Int).Neg(high), high, format)}
 }
 
-// doubles are multiples of 1/4, so that their sums do not depend on the order of the rows.
+// doubles are multiples of 1/4, so that FLOAT holds them and arithmetic on them is exact.
 func (g *Generator) doubles(n int) columnType {
 	low := pick(g, 0, -8, -400)
 	domain := distinct(min(n, 2000), func(i int) string { return fmt.Sprintf("%ge0", float64(low+i)/4) })
