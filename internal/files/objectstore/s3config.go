@@ -70,7 +70,7 @@ func openS3(location string, values url.Values, policy *Policy) (*bucket, error)
 			return nil, err
 		}
 	}
-	if b.transport, err = newTransport(b.service.scheme == "https"); err != nil {
+	if b.transport, err = newTransport(); err != nil {
 		return nil, err
 	}
 	return b, b.connect(b.service.region)
@@ -79,7 +79,7 @@ func openS3(location string, values url.Values, policy *Policy) (*bucket, error)
 // connect sets the client for a region. It sends no request.
 func (b *bucket) connect(region string) error {
 	o := &minio.Options{
-		Creds: b.creds, Secure: b.service.scheme == "https", Transport: b.transport, Region: region,
+		Creds: b.creds, Secure: b.service.scheme == "https", Transport: listingCheck{b.transport}, Region: region,
 		BucketLookup: minio.BucketLookupAuto, MaxRetries: 1, // bucket.do retries
 	}
 	switch {

@@ -73,6 +73,8 @@ func withoutResponse(err error) error {
 		return network
 	case errors.As(err, &cert):
 		return cert
+	case errors.Is(err, errNotS3):
+		return errNotS3
 	case errors.Is(err, errStalled):
 		return errStalled
 	case errors.Is(err, http.ErrSchemeMismatch):

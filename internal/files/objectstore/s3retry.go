@@ -90,7 +90,7 @@ var (
 	// transientCodes also occur with other statuses. BadDigest means that an upload was corrupted in transit.
 	transientCodes = []string{
 		"SlowDown", "InternalError", "RequestTimeout", "RequestError", "Throttling", "ThrottlingException", "RequestLimitExceeded",
-		"RequestThrottled", "BadDigest",
+		"RequestThrottled", "ServiceUnavailable", "BadDigest",
 	}
 )
 
@@ -104,7 +104,7 @@ func isTransient(err error) bool {
 		return slices.Contains(transientStatuses, answer.StatusCode) ||
 			answer.StatusCode != 0 && slices.Contains(transientCodes, answer.Code)
 	}
-	if errors.As(err, new(*tls.CertificateVerificationError)) || errors.Is(err, http.ErrSchemeMismatch) {
+	if errors.As(err, new(*tls.CertificateVerificationError)) || errors.Is(err, http.ErrSchemeMismatch) || errors.Is(err, errNotS3) {
 		return false
 	}
 	return errors.As(err, new(*url.Error)) || errors.As(err, new(*net.OpError)) ||

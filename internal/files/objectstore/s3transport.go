@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,14 +28,21 @@ type transport struct {
 	send, receive time.Duration
 }
 
-func newTransport(secure bool) (*transport, error) {
-	next, err := minio.DefaultTransport(secure)
+// connections is the pool of the process. A Store is opened for each statement and never closed, so it must have none of its own.
+var connections = sync.OnceValues(func() (*http.Transport, error) {
+	pool, err := minio.DefaultTransport(true) // it serves http:// too
 	if err != nil {
 		return nil, err
 	}
-	next.Proxy = func(r *http.Request) (*url.URL, error) { return proxyFor(r.URL) }
-	next.ResponseHeaderTimeout = 0
-	return &transport{next: next, send: time.Minute, receive: 20 * time.Second}, nil
+	pool.Proxy = func(r *http.Request) (*url.URL, error) { return proxyFor(r.URL) }
+	pool.ResponseHeaderTimeout = 0
+	pool.MaxIdleConnsPerHost = 32 // the concurrent requests of a scan
+	return pool, nil
+})
+
+func newTransport() (*transport, error) {
+	next, err := connections()
+	return &transport{next: next, send: time.Minute, receive: 20 * time.Second}, err
 }
 
 // RoundTrip implements http.RoundTripper.

@@ -49,7 +49,7 @@ func identityCredentials() (*credentials.Credentials, error) {
 		}
 		provider.Endpoint = sts.String()
 	}
-	transport, err := newTransport(true)
+	transport, err := newTransport()
 	if err != nil {
 		return nil, err
 	}
@@ -57,23 +57,41 @@ func identityCredentials() (*credentials.Credentials, error) {
 		Transport: transport, Timeout: identityTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	known, _ := identities.LoadOrStore(id, credentials.New(identityProvider{provider}))
+	known, _ := identities.LoadOrStore(id, credentials.New(&identityProvider{Provider: provider, now: time.Now}))
 	return known.(*credentials.Credentials), nil
 }
 
-// identityProvider marks the errors of a provider, which would otherwise be taken for those of S3.
-type identityProvider struct{ credentials.Provider }
+// identityProvider keeps the last keys while they are valid and cannot be renewed. It marks the errors of a provider, which would
+// otherwise be taken for those of S3. credentials.Credentials serializes the calls.
+type identityProvider struct {
+	credentials.Provider
+	now func() time.Time
+
+	last    credentials.Value
+	retryAt time.Time // after a failed renewal; before last expires
+}
+
+// IsExpired implements credentials.Provider.
+func (p *identityProvider) IsExpired() bool {
+	return !p.now().Before(p.retryAt) && p.Provider.IsExpired()
+}
 
 // RetrieveWithCredContext implements credentials.Provider.
-func (p identityProvider) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
+func (p *identityProvider) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
+	const least, pause = 2 * time.Second, 30 * time.Second // the life that a request needs, and the longest time between renewals
 	v, err := p.Provider.RetrieveWithCredContext(cc)
 	if err == nil && v.AccessKeyID == "" {
 		err = errNotS3
 	}
-	if err != nil {
+	switch now := p.now(); {
+	case err == nil:
+		p.last, p.retryAt = v, time.Time{}
+	case p.last.Expiration.Sub(now) > least:
+		p.retryAt = now.Add(min(p.last.Expiration.Sub(now)/2, pause))
+	default:
 		return credentials.Value{}, &identityError{err}
 	}
-	return v, nil
+	return p.last, nil
 }
 
 // identityError is a failure to get the keys of a web identity. It does not unwrap: a missing token is no missing object.
@@ -96,7 +114,7 @@ func (e *identityError) Error() string {
 func (e *identityError) isTransient() bool {
 	if refusal, ok := errors.AsType[credentials.ErrorResponse](e.cause); ok {
 		code := refusal.STSError.Code
-		return slices.Contains(transientCodes, code) || slices.Contains([]string{"IDPCommunicationError", "ServiceUnavailable", ""}, code)
+		return slices.Contains(transientCodes, code) || slices.Contains([]string{"IDPCommunicationError", ""}, code)
 	}
 	return !errors.As(e.cause, new(*fs.PathError))
 }

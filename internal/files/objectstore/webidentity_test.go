@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -96,4 +97,42 @@ func TestWebIdentityIsRenewed(t *testing.T) {
 	require.ErrorContains(t, err, sts.token)
 	require.NotErrorIs(t, err, fs.ErrNotExist, "that would be the object")
 	require.Equal(t, sent, server.Requests(http.MethodGet), "no request is anonymous")
+}
+
+// dueProvider has keys whose renewal is always due.
+type dueProvider struct {
+	credentials.Provider
+	keys     credentials.Value
+	err      error
+	requests int
+}
+
+func (*dueProvider) IsExpired() bool { return true }
+
+func (p *dueProvider) RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error) {
+	p.requests++
+	return p.keys, p.err
+}
+
+// While STS fails, the keys serve until they expire, and not every request asks for new ones.
+func TestWebIdentityOutlastsFailedRenewal(t *testing.T) {
+	now := time.Now()
+	sts := &dueProvider{keys: credentials.Value{AccessKeyID: "old", Expiration: now.Add(10 * time.Minute)}}
+	creds := credentials.New(&identityProvider{Provider: sts, now: func() time.Time { return now }})
+	want := func(key string, requests int) {
+		v, err := creds.GetWithContext(nil)
+		require.NoError(t, err)
+		require.Equal(t, []any{key, requests}, []any{v.AccessKeyID, sts.requests})
+	}
+	want("old", 1)
+	sts.keys, sts.err = credentials.Value{}, errStalled
+	want("old", 2)
+	want("old", 2)
+	now = now.Add(time.Minute)
+	want("old", 3)
+	now = now.Add(9 * time.Minute)
+	_, err := creds.GetWithContext(nil)
+	require.ErrorAs(t, err, new(*identityError))
+	sts.keys, sts.err = credentials.Value{AccessKeyID: "new"}, nil
+	want("new", 5)
 }
