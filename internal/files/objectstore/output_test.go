@@ -161,7 +161,7 @@ func isCompletion(r *http.Request) bool {
 // While S3 has only some files of an export, it also has the markers. If one file fails, the others disappear again.
 func TestOutputIsMarkedUntilComplete(t *testing.T) {
 	server, p := bucketPlace(t)
-	require.NoError(t, p.publish(p.stage("a", false, "old", "k=1")))
+	require.NoError(t, p.publish(p.stage("a", false, "old", "k=0", "k=1")))
 	out := p.stage("a", true, "new", "k=1", "k=2", "k=3")
 	var during []string
 	server.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
@@ -173,14 +173,17 @@ func TestOutputIsMarkedUntilComplete(t *testing.T) {
 		return true
 	})
 	require.ErrorIs(t, p.publish(out), fs.ErrPermission)
-	require.Subset(t, during, []string{"bucket/dir/a/_INCOMPLETE", "bucket/dir/a/k=1/incomplete-export.csv"})
-	require.Equal(t, []string{"a/k=1:old"}, p.contents())
+	require.Contains(t, during, "bucket/dir/a/_INCOMPLETE")
+	for _, partition := range []string{"k=0", "k=1", "k=2", "k=3"} { // a reader may select any one
+		require.Contains(t, during, "bucket/dir/a/"+partition+"/incomplete-export.csv")
+	}
+	require.Equal(t, []string{"a/k=0:old", "a/k=1:old"}, p.contents())
 	require.Zero(t, p.leftovers())
 
 	waiting := p.stage("a", true, "new", "k=1")
 	server.Change("bucket/dir/a/_INCOMPLETE", func([]byte) []byte { return nil })
 	require.ErrorContains(t, p.publish(waiting), "was interrupted")
-	require.Equal(t, []string{"a/k=1:old", "a:"}, p.contents())
+	require.Equal(t, []string{"a/k=0:old", "a/k=1:old", "a:"}, p.contents())
 }
 
 // A conditional request whose response is lost fails when it is repeated. The export has succeeded nevertheless.
@@ -204,4 +207,21 @@ func TestOutputSurvivesLostResponses(t *testing.T) {
 	require.NoError(t, p.publish(p.stage("a.csv", false, "")))
 	require.NoError(t, p.publish(p.stage("b", false, "x", "k=1")))
 	require.Equal(t, []string{".:", "b/k=1:x"}, p.contents())
+}
+
+// A service without conditional writes still publishes, and still keeps an existing target.
+func TestOutputWithoutConditionalWrites(t *testing.T) {
+	server, p := bucketPlace(t)
+	server.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Header.Get("If-None-Match") == "" {
+			return false
+		}
+		objectstoretest.WriteError(w, http.StatusNotImplemented, "NotImplemented")
+		return true
+	})
+	late := p.stage("a.csv", false, "late")
+	require.NoError(t, p.publish(p.stage("a.csv", false, "first")))
+	require.ErrorIs(t, p.publish(late), fs.ErrExist)
+	require.NoError(t, p.publish(p.stage("b", false, "x", "k=1")))
+	require.Equal(t, []string{".:first", "b/k=1:x"}, p.contents())
 }

@@ -31,9 +31,9 @@ const (
 // bucketOutput is an Output in S3.
 //
 // Its files are multipart uploads, which are invisible until they are completed. Completion is conditional unless it may
-// overwrite. S3 cannot publish several objects at once. A divided export therefore first creates two markers: a lock against other
-// exports, and beside its first file one that is not valid, at which readers of the whole target fail. It then completes the
-// uploads under names that the old files do not have, and deletes the old files and the markers. A crash meanwhile leaves the
+// overwrite. S3 cannot publish several objects at once. A divided export therefore first creates markers: a lock against other
+// exports, and in each old and new partition a file that is not valid, at which readers of that partition fail. It then completes
+// the uploads under names that the old files do not have, and deletes the old files and the markers. A crash meanwhile leaves the
 // markers, and all old files or all new ones.
 type bucketOutput struct {
 	OutputOptions
@@ -170,15 +170,17 @@ const (
 
 // replace publishes the files of a divided export that holds the lock, and releases that. Only ctx is interrupted by the user.
 func (o *bucketOutput) replace(ctx, settle context.Context, old []string) error {
-	var created, guard []string
+	var created, guards []string
 	for _, f := range o.files {
 		created = append(created, f.name)
 	}
-	var err error
-	if all := slices.Concat(created, old); len(all) > 0 {
-		guard = []string{path.Join(path.Dir(all[0]), guardName+o.Suffix)}
-		err = o.mark(settle, guard[0])
+	for _, name := range slices.Concat(created, old) {
+		_, suffix, _ := strings.Cut(path.Base(name), ".")
+		guards = append(guards, path.Join(path.Dir(name), guardName+"."+suffix))
 	}
+	slices.Sort(guards)
+	guards = slices.Compact(guards)
+	err := each(ctx, guards, func(name string) error { return o.mark(settle, name) })
 	if err == nil {
 		err = each(ctx, o.files, func(f *pendingUpload) error { return o.complete(settle, f) })
 	}
@@ -186,7 +188,7 @@ func (o *bucketOutput) replace(ctx, settle context.Context, old []string) error 
 	if err != nil {
 		obsolete, state = created, "the old files are unchanged"
 	}
-	for _, names := range [][]string{obsolete, guard, {LockName}} {
+	for _, names := range [][]string{obsolete, guards, {LockName}} {
 		if failure := each(settle, names, func(name string) error { return o.b.Delete(settle, name) }); failure != nil {
 			return errors.Join(err, fmt.Errorf("%s, but %s is still marked with %s: %w", state, o.target(), LockName, failure))
 		}
@@ -221,6 +223,9 @@ func (o *bucketOutput) mark(ctx context.Context, name string) error {
 func (o *bucketOutput) complete(ctx context.Context, f *pendingUpload) error {
 	f.ctx = ctx
 	err := f.commit()
+	if answer, refused := errors.AsType[*serviceError](err); refused && f.exclusive && answer.status == http.StatusNotImplemented {
+		err = o.commitIfAbsent(ctx, f)
+	}
 	if answer, refused := errors.AsType[*serviceError](err); err != nil && o.owns(ctx, f.name) {
 		err = nil
 	} else if refused && (answer.status == http.StatusPreconditionFailed || answer.code == "ConditionalRequestConflict") {
@@ -228,6 +233,18 @@ func (o *bucketOutput) complete(ctx context.Context, f *pendingUpload) error {
 	}
 	f.completed = err == nil
 	return err
+}
+
+// commitIfAbsent replaces the condition of a request for a service that has none. It does not exclude a concurrent export.
+func (o *bucketOutput) commitIfAbsent(ctx context.Context, f *pendingUpload) error {
+	switch _, err := o.b.Stat(ctx, f.name); {
+	case err == nil:
+		return &ExistsError{Target: o.target()}
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	f.exclusive = false
+	return f.commit()
 }
 
 // owns reports whether an object is known to be from this export.
