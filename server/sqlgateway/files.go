@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
 
@@ -81,7 +82,7 @@ func (f *Files) match(path string) ([]string, error) {
 	}
 	names = slices.DeleteFunc(names, func(name string) bool {
 		info, err := f.root.Stat(name)
-		return err != nil || !info.Mode().IsRegular()
+		return err != nil || !info.Mode().IsRegular() || objectstore.HidesPath(path, name)
 	})
 	if len(names) == 0 {
 		return nil, fmt.Errorf("no file below %s matches %s", f.dir, path)

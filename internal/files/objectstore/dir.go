@@ -171,6 +171,3 @@ func (d *dir) Delete(_ context.Context, name string) error {
 	}
 	return nil
 }
-
-// IsIncomplete reports whether a name is that of a file that is still being written, or of the staging directory of an export.
-func IsIncomplete(name string) bool { return strings.HasSuffix(name, partSuffix) }

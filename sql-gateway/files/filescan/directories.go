@@ -26,7 +26,7 @@ func directoriesOf(f *File) map[string]*string {
 		if !found || key == "" {
 			continue
 		}
-		if values[unescape(key)] = nil; value != "NULL" && value != "__HIVE_DEFAULT_PARTITION__" {
+		if values[unescape(key)] = nil; value != "__HIVE_DEFAULT_PARTITION__" {
 			values[unescape(key)] = new(unescape(value))
 		}
 	}

@@ -21,14 +21,14 @@ import (
 )
 
 func TestPatterns(t *testing.T) {
-	f := files{"d/_SUCCESS": "", "d/a.csv.part": "x"}
-	for _, name := range []string{"a.csv", "b.csv", "ab.txt", "d/a.csv", "d/e/a.csv", "d/e/f/b.csv", "[x].csv", "x.csv"} {
+	f := files{"d/SUCCESS": "", "d/a.csv.part": "x", "d/_metadata": "x", "d/.a.csv.crc": "x", "d/_temporary/a.csv": "n\n1\n"}
+	for _, name := range []string{"p/q/k=x.part/c", "p/q/_k=1/c", "a.csv", "b.csv", "ab.txt", "d/a.csv", "d/e/a.csv", "d/e/f/b.csv", "[x].csv", "x.csv"} {
 		f[name] = "n\n1\n"
 	}
 	for pattern, want := range map[string]string{
 		"?.csv": "a.csv b.csv x.csv", "[ab]*": "a.csv ab.txt b.csv", "[!a].csv": "b.csv x.csv", "*/*": "d/a.csv", "[x].csv": "[x].csv",
 		"**/a.csv": "a.csv d/a.csv d/e/a.csv", "d/**": "d/a.csv d/e/a.csv d/e/f/b.csv", "**/e/**/**/b.csv": "d/e/f/b.csv",
-		"b.csv a.csv b.csv": "b.csv a.csv b.csv",
+		"b.csv a.csv b.csv": "b.csv a.csv b.csv", "p/**": "p/q/_k=1/c p/q/k=x.part/c", "d/_t*/*": "d/_temporary/a.csv",
 	} {
 		for _, prefix := range []string{"", "/data/", "s3://b/"} {
 			prefixed := func(names string) string { return prefix + strings.ReplaceAll(names, " ", " "+prefix) }
@@ -47,6 +47,31 @@ func TestPatterns(t *testing.T) {
 	}
 	_, err := Describe(t.Context(), Access{}, CSV, []string{"a.csv"}, nil)
 	require.ErrorIs(t, err, ErrNoLocalFiles)
+}
+
+// Wildcards follow links to directories, and find each file once, by its own path if that matches.
+func TestLinkedDirectories(t *testing.T) {
+	root := t.TempDir()
+	for _, name := range []string{"data/2026/jan", "old/2025/jan"} {
+		require.NoError(t, os.MkdirAll(filepath.Join(root, name), 0o700))
+		require.NoError(t, os.WriteFile(filepath.Join(root, name, "a.csv"), []byte("n\n1\n"), 0o600))
+	}
+	for link, target := range map[string]string{"data/2025": "../old/2025", "data/0-latest": "2026", "data/2026/jan/up": "../.."} {
+		require.NoError(t, os.Symlink(target, filepath.Join(root, link)))
+	}
+	for _, pattern := range []string{"data/*/*/*.csv", "data/*/**/*.csv", "data/**"} {
+		table, err := Describe(t.Context(), Access{Local: os.DirFS(root), Dir: root}, CSV, []string{pattern}, nil)
+		require.NoError(t, err)
+		out, err := query{columns: []string{"filename"}}.run(t.Context(), table)
+		require.NoError(t, err)
+		require.Equal(t, []string{"data/2025/jan/a.csv", "data/2026/jan/a.csv"}, out.rows, pattern)
+	}
+}
+
+// NULL is a text like any other, except among numbers and dates.
+func TestDirectoryNamedNull(t *testing.T) {
+	f := files{"s=MEIER/k=1/f": "n\n1\n", "s=NULL/k=NULL/f": "n\n2\n", "s=__HIVE_DEFAULT_PARTITION__/k=3/f": "n\n3\n"}
+	require.Equal(t, []string{"1|1|MEIER", "2|∅|NULL", "3|3|∅"}, rowsOf(t, describe(t, f, CSV, "**")))
 }
 
 func TestLimits(t *testing.T) {

@@ -1,12 +1,10 @@
 package filescan
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -29,8 +27,6 @@ type lister struct {
 	*opener
 	files   []File
 	visited int
-	// entered has the local directories that the current pattern has led to.
-	entered map[string]fs.FileInfo
 }
 
 // add appends the files of a pattern in the order of their names.
@@ -65,8 +61,10 @@ func (l *lister) visit(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// hasData reports whether a wildcard matches a file. Writers leave empty markers such as _SUCCESS, and incomplete files.
-func hasData(name string, size int64) bool { return size > 0 && !objectstore.IsIncomplete(name) }
+// hasData reports whether a file that matches is read. Writers leave empty markers, and incomplete files.
+func (g glob) hasData(name string, size int64) bool {
+	return size > 0 && !objectstore.IsIncomplete(g[len(g)-1], name)
+}
 
 func (l *lister) addObjects(ctx context.Context, url, parameters string) error {
 	rest, isS3 := strings.CutPrefix(url, "s3://")
@@ -108,7 +106,7 @@ func (l *lister) addObjects(ctx context.Context, url, parameters string) error {
 			return l.found(file(v))
 		case path.Base(v.Name) == objectstore.LockName:
 			locked[strings.TrimSuffix(v.Name, objectstore.LockName)] = true
-		case invalid == nil && hasData(v.Name, v.Size) && g.matches(v.Name):
+		case invalid == nil && g.hasData(v.Name, v.Size) && g.matches(v.Name):
 			if err := l.found(file(v)); err != nil {
 				return err
 			}
@@ -147,67 +145,8 @@ func (l *lister) addLocal(ctx context.Context, pattern string) (err error) {
 	if err != nil {
 		return err
 	}
-	l.entered = make(map[string]fs.FileInfo)
-	err = l.walk(ctx, ".", g, g.start(), file)
-	return cmp.Or(l.checkEntered(), err)
-}
-
-// checkEntered fails if a directory was replaced during a walk, as by an export. The walk may have mixed its old and new names.
-func (l *lister) checkEntered() error {
-	for name, before := range l.entered {
-		now, err := fs.Stat(l.access.Local, name)
-		if errors.Is(err, fs.ErrNotExist) || err == nil && before.Sys() != nil && !os.SameFile(before, now) {
-			return fmt.Errorf("%s: %w", name, objectstore.ErrChanged)
-		} else if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// walk calls found with the matching files below a directory, which the states of g have matched.
-func (l *lister) walk(ctx context.Context, dir string, g glob, states []int, found func(string, fs.FileInfo) error) error {
-	var names []string
-	var links []bool
-	if literal := g[states[0]]; len(states) == 1 && !strings.ContainsAny(literal, wildcards+`\`) {
-		names, links = []string{literal}, []bool{false}
-	} else {
-		entries, err := fs.ReadDir(l.access.Local, dir)
-		if err != nil {
-			return err
-		}
-		for _, e := range entries {
-			names, links = append(names, e.Name()), append(links, e.Type()&fs.ModeSymlink != 0)
-		}
-	}
-	for i, name := range names {
-		if err := l.visit(ctx); err != nil {
-			return err
-		}
-		next, child := g.advance(states, name), path.Join(dir, name)
-		if len(next) == 0 || name == "lost+found" {
-			continue
-		}
-		info, err := fs.Stat(l.access.Local, child)
-		complete := next[len(next)-1] == len(g)
-		if complete {
-			next = next[:len(next)-1]
-		}
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			continue
-		case err != nil:
-		case info.Mode().IsRegular() && complete && hasData(name, info.Size()):
-			err = found(child, info)
-		case info.IsDir() && len(next) > 0 && (!links[i] || !slices.Contains(g[:next[len(next)-1]+1], anyDepth)): // no cycles
-			l.entered[child] = info
-			err = l.walk(ctx, child, g, next, found)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	w := walker{lister: l, glob: g, found: file, entered: make(map[string]fs.FileInfo), done: make(map[visit]bool)}
+	return w.run(ctx)
 }
 
 // glob has the elements of a pattern. It is matched like an automaton, whose states are the indexes of the next elements.
@@ -247,7 +186,7 @@ func (g glob) advance(states []int, name string) (next []int) {
 	for _, at := range states {
 		if at == len(g) {
 			break
-		} else if objectstore.IsIncomplete(name) && g[at] != name { // no wildcard matches it
+		} else if objectstore.Hides(g[at], name) {
 			continue
 		} else if g[at] == anyDepth {
 			next = g.enter(next, at)

@@ -187,7 +187,7 @@ func trim(value []byte) []byte {
 }
 
 // missingMarks are common markers for a missing value.
-var missingMarks = setOf(`n/a na #n/a null nan none - -- – — ? . \n #div/0! #ref! #value! #name? #num! #null!`)
+var missingMarks = setOf(`n/a na #n/a null nan none - -- --- – — ? . \n #div/0! #ref! #value! #name? #num! #null!`)
 
 func isMissing(value []byte) bool {
 	const longest = len("#div/0!")

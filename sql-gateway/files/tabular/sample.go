@@ -244,7 +244,10 @@ func RuleOfTexts(ctx context.Context, name string, texts []string, given string)
 		return Rule{}, err
 	}
 	// A directory names a group of rows, so only a plain number or date loses its spelling.
-	if r := columns[0].Rule; given != "" || len(r.Marks) == 0 && !traits(r.Traits).has(notSQL|scientific) {
+	// Among those, NULL is no value: DuckDB 1 writes it so.
+	r := columns[0].Rule
+	if marked := slices.ContainsFunc(r.Marks, func(mark string) bool { return mark != "NULL" }); given != "" ||
+		!marked && !traits(r.Traits).has(notSQL|scientific) {
 		if r.Type == "LONGTEXT" && given == "" {
 			r.Type = NameType
 		}

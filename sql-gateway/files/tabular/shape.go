@@ -150,11 +150,16 @@ func isSeries(r *record) bool {
 // startsSeries reports whether a series is the default header of a data frame with its index: an empty name, then 0, 1 and so on.
 func startsSeries(r *record) bool { return r.at(0) == "" && r.at(1) == "0" && r.at(2) == "1" }
 
+// spelledUnits has the units that rows of units spell in words or in ASCII.
+var spelledUnits = setOf(`degc degf degk deg deg_c deg_f degree degrees celsius fahrenheit kelvin percent pct hour hours minutes
+	seconds day meters metres kilometers kilometres millimeters millimetres miles feet inches grams kilograms pounds tons tonnes
+	liters litres knots volts watts euros dollars w/m2 w/m^2 m3/s ug/m3`)
+
 // isKnownUnit reports whether text is a common unit, a currency, or anything in brackets.
 func isKnownUnit(text string) bool {
 	last := len(text) - 1
 	return last >= 0 && (text[0] == '[' && text[last] == ']' || text[0] == '(' && text[last] == ')' ||
-		measures[text] || isCurrency(text))
+		measures[text] || spelledUnits[strings.ToLower(text)] || isCurrency(text))
 }
 
 // isUnits reports whether the record below the header holds units of the numbers and dates below it.
