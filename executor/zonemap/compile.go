@@ -224,6 +224,8 @@ func (c *zoneCompiler) ordered(col int, letter byte) bool {
 		return letter == 'r'
 	case column.Decimal64:
 		return letter == 'd'
+	case column.Decimal128:
+		return letter == 'd' && c.z.wide
 	case column.Bytes:
 		return letter == 's'
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -32,6 +33,7 @@ type Filter struct {
 	types    []*tipb.FieldType // of inputs
 	joined   []joinedColumn
 	collated collatedZones
+	wide     bool // see NewWide
 }
 
 // joinedColumn is a column that a join above looks for keys of its own in.
@@ -62,7 +64,20 @@ const (
 
 // New makes the filter for the scan of a selection; nil where no condition helps.
 func New(conditions []*tipb.Expr, fields []*tipb.FieldType, ctx *expr.Context) *Filter {
-	z := &Filter{}
+	return new(Filter).compile(conditions, fields, ctx)
+}
+
+// NewWide is New for blocks that also bound their columns of kind Decimal128, by WideBound.
+func NewWide(conditions []*tipb.Expr, fields []*tipb.FieldType, ctx *expr.Context) *Filter {
+	return (&Filter{wide: true}).compile(conditions, fields, ctx)
+}
+
+// WideBound returns the bound of a column of kind Decimal128.
+func WideBound(n decimal128.Num) column.Bound {
+	return column.Bound{Int64: n.HighBits(), Uint64: n.LowBits()}
+}
+
+func (z *Filter) compile(conditions []*tipb.Expr, fields []*tipb.FieldType, ctx *expr.Context) *Filter {
 	c := zoneCompiler{z, fields, ctx.Location}
 	var tests []*tipb.Expr
 	understood := true
@@ -249,6 +264,8 @@ func (in *zoneInput) append(zone *column.Zone, to *column.Builder) {
 		to.AppendUint64(in.local(bound.Uint64))
 	case to.Kind == column.Float64:
 		to.AppendFloat64(bound.Float64)
+	case to.Kind == column.Decimal128:
+		to.AppendDecimal128(decimal128.New(bound.Int64, bound.Uint64))
 	case to.Kind == column.Bytes:
 		to.AppendBytes(bound.Bytes)
 	default:
