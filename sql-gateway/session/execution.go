@@ -231,6 +231,9 @@ func (e *execution) initPlanContext(c *bind.Context) {
 	if e.s.temporary.Exist() || e.unlisted != nil {
 		c.InView, c.IsPrivate = e.inView, e.isPrivate
 	}
+	if e.exports != nil {
+		c.WholeRow = e.exports.WholeRow
+	}
 	if e.hasAsOf {
 		c.WithoutAsOf = errMixedAsOf
 	}

@@ -16,6 +16,8 @@ type CopyStmt struct {
 	statementNode
 	// Query is a SELECT or a set operation. Visitors may change it, but not replace it.
 	Query ast.StmtNode
+	// WholeRow is the * of Query if the statement names a table without columns. It includes the invisible ones.
+	WholeRow *ast.WildCardField
 	// Target is a path or a URL, which may have credentials.
 	Target  string
 	Options []CopyOption
@@ -43,7 +45,8 @@ func (n *CopyStmt) Accept(v ast.Visitor) (ast.Node, bool) {
 //	COPY table [(column, ...)] TO 'target' [[WITH] (option, ...)]
 func parseCopy(s *source) ast.StmtNode {
 	var end int // of the query, or of the name of the table
-	if s.Is("(") {
+	isTable := !s.Is("(")
+	if !isTable {
 		if s.Is("(", ")") {
 			s.Unexpected()
 		}
@@ -81,6 +84,9 @@ func parseCopy(s *source) ast.StmtNode {
 	s.set(end, len(s.Tokens), "")
 	query, err := s.parser.parseEdited(s.editedText, statements-1)
 	s.Fail(err)
+	if table, ok := query.(*ast.SelectStmt); ok && isTable {
+		n.WholeRow = table.Fields.Fields[0].WildCard
+	}
 	switch query.(type) {
 	case *ast.SelectStmt, *ast.SetOprStmt:
 		n.Query = query

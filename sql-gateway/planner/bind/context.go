@@ -51,6 +51,8 @@ type Context struct {
 	StrictResult bool
 	// DeclaresColumns is set if the types of the result become those of a table's columns; see builder.anyValue.
 	DeclaresColumns bool
+	// WholeRow, if not nil, is a * that includes invisible columns.
+	WholeRow *ast.WildCardField
 	// RowByRow keeps subqueries that defer errors other than 1242 from becoming joins.
 	RowByRow bool
 	// AssumesLowHandles allows a plan that needs a fallback if a table has a handle of 2^63 or more; see access.Finder.LowHandles.

@@ -230,7 +230,7 @@ func (q *selectBuilder) star(w *ast.WildCardField) error {
 		need = 0
 	}
 	for _, n := range names {
-		if !n.listed() {
+		if !n.listed() && (w != q.b.ctx.WholeRow || n.hidden) {
 			continue
 		}
 		if err := q.b.useColumn(n, need, privilege.Wildcard); err != nil {
