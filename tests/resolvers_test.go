@@ -122,7 +122,8 @@ func calledAndConstructed(f *ast.FuncDecl) (out []string) {
 var tableNameReaders = []string{
 	"readTS",                                 // AS OF clauses choose the schema, so they are read before binding
 	"existingBaseTables", "truncatedSummary", // names that DDL has resolved
-	"usesCatalog", // decides whether to wait for a current schema, so it precedes binding
+	"usesCatalog",       // decides whether to wait for a current schema, so it precedes binding
+	"newTableCollation", // the database of a table that does not exist yet
 }
 
 // TestSessionReadsTheBindersList fails if package session takes a table name apart, or searches a syntax tree for table names. It

@@ -104,6 +104,9 @@ func (c schemaChange) Plan(query ast.ResultSetNode, view *bind.ViewNames) (*plan
 	e := c.s.newExecution(c.ctx, c.statement, c.m, nil, 1)
 	with := e.planContext()
 	with.NewView, with.DeclaresColumns = view, view == nil
+	if stmt, ok := c.node.(*ast.CreateTableStmt); ok {
+		with.Files = storedFiles{statementFiles{e}, stmt}
+	}
 	p, err := e.optimize(with, query)
 	if err != nil && view != nil && e.files != nil && e.files.Failed && c.ctx.Err() == nil && c.namesAllColumns() {
 		c.s.warn("Warning", clienterr.Code(c.ctx, err), "The view's files cannot be read, so its columns are text: "+err.Error())

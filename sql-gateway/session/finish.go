@@ -22,6 +22,9 @@ import (
 // deliver passes the rows of a result to their destination: user variables, files, the statement's row sink or the client. It runs
 // while the transaction that reads the rows is still open. The client gets the rows of a RETURNING clause from commitAndReply.
 func (e *execution) deliver(res *result) error {
+	if err := e.holdBack(res); err != nil {
+		return err
+	}
 	switch {
 	case e.into != nil:
 		return e.assignRow(res)

@@ -43,6 +43,8 @@ type measurement struct {
 	// autoIncRuns are the values that the attempts have got, if a later one may use them again. autoIncRoom saves an allocation.
 	autoIncRuns []autoIncRun
 	autoIncRoom [1]autoIncRun
+	// files is nil unless the statement has looked for files.
+	files *fileTypes
 	// locksFirst is set once an attempt has ended with errLockFirst.
 	locksFirst bool
 	// rows counts the rows returned, and affected the rows changed.

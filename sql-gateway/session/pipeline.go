@@ -131,7 +131,7 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 			attempt++ // only conflicts count
 		case ctx.Err() != nil && e.canRerun() && err != nil && clienterr.IsRetryable(err): // the retry was interrupted
 			err = context.Cause(ctx)
-		case errors.Is(err, errLockFirst), e.reoptimizes(err):
+		case errors.Is(err, errLockFirst), e.reoptimizes(err), e.retypesFiles(err):
 			again = true
 		case first && s.blocksRename != nil:
 			again, err = e.yieldToRename(err)

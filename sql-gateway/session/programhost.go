@@ -209,19 +209,27 @@ func (h *programHost) Evaluate(
 		return v, err
 	}
 	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args), inProgram: true}
-	e := s.newExecution(ctx, st, new(measurement), nil, 1)
-	if assigned {
-		e.assignResult()
+	for m := new(measurement); ; {
+		e := s.newExecution(ctx, st, m, nil, 1)
+		if assigned {
+			e.assignResult()
+		}
+		v, err := evaluator{e}.programValue(q, args)
+		if err != nil {
+			if err = e.undo(err); e.retypesFiles(err) {
+				err = e.resetForRetry()
+			}
+			if err != nil {
+				return interpreter.Value{}, err
+			}
+			continue
+		}
+		e.collectWarnings()
+		if !s.txn.MultiStatement() && s.txn.Current() != nil {
+			err = s.txn.Commit(ctx)
+		}
+		return interpreter.Value{Datum: v.val, Type: v.ft, Hex: isHex}, err
 	}
-	v, err := evaluator{e}.programValue(q, args)
-	if err != nil {
-		return interpreter.Value{}, e.undo(err)
-	}
-	e.collectWarnings()
-	if !s.txn.MultiStatement() && s.txn.Current() != nil {
-		err = s.txn.Commit(ctx)
-	}
-	return interpreter.Value{Datum: v.val, Type: v.ft, Hex: isHex}, err
 }
 
 // StrictConditions implements interpreter.Host. As in MySQL, the conditions of a strict program only warn of lost data, unless it

@@ -3,14 +3,10 @@ package session
 import (
 	"context"
 
-	"github.com/pingcap/tidb/pkg/parser/mysql"
 	"github.com/pingcap/tipb/go-tipb"
 
-	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
-	"github.com/scree-db/scree/sql-gateway/exec/filetable"
 	"github.com/scree-db/scree/sql-gateway/exec/read"
-	"github.com/scree-db/scree/sql-gateway/files/filescan"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner"
@@ -47,18 +43,6 @@ func (r readSession) Virtual(ctx context.Context, t *schema.Table, filter schema
 		return executor.NewValues(types), err
 	}
 	return executor.NewValues(types, b), nil
-}
-
-// statementFiles gives the planner access to the files of table functions.
-type statementFiles struct{ e *execution }
-
-// Describe implements bind.Files.
-func (f statementFiles) Describe(function string, patterns []string, options []filescan.Option) (*schema.Table, error) {
-	if e := f.e; e.files == nil {
-		warn := func(message string) { e.expr.Warnings.Add(value.Errorf(mysql.ErrUnknown, "%s", message)) }
-		e.files = &filetable.Finder{Context: e.ctx, Access: e.s.gw.Files, Warn: warn}
-	}
-	return f.e.files.Describe(function, patterns, options)
 }
 
 // statementViews gives the planner access to materialized views.

@@ -25,7 +25,8 @@ func TestDirectory(t *testing.T) {
 	for name, test := range map[string]func(*world, session){
 		"queries": testQueries, "arguments": testArguments, "changes": testChanges, "caches": testCaches, "views": testViews,
 		"privileges": testPrivileges, "plans": testPlans, "large": testLarge, "dump": testDump, "triggers": testTriggers,
-		"zones": testZones, "round trip": testRoundTrip, "repeated scans": testRepeatedScans,
+		"zones": testZones, "round trip": testRoundTrip, "repeated scans": testRepeatedScans, "guesses": testGuesses,
+		"instants": testInstants, "created tables": testCreatedTables, "whole rows": testWholeRows, "wide keys": testWideKeys,
 	} {
 		t.Run(name, func(t *testing.T) { test(&world{w.Cluster, t, w.dir}, connect(t, w.DB)) })
 	}
@@ -242,7 +243,7 @@ func testLarge(w *world, s session) {
 	s.want("SELECT n FROM read_csv('large/*') LIMIT 299999, 2", "300000; 300001")
 	s.want("SELECT COUNT(*) FROM read_csv('large/*') a JOIN read_csv('large/*') b ON a.n = b.n + 1", "309999")
 	w.write("large/3.csv", numbers(1, 100_000)+"many,0\n")
-	message := s.fails(1105, "SELECT SUM(n) FROM read_csv('large/3.csv')")
+	message := s.fails(1105, "SELECT SUM(n) FROM read_csv('large/3.csv', types = {'n': 'INT'})")
 	assert.Contains(w.t, message, "3.csv")
 	assert.Contains(w.t, message, "100002")
 }

@@ -168,7 +168,7 @@ func TestStores(t *testing.T) {
 		test func(*bucket)
 	}{
 		{"spread", testSpread}, {"skipping", testSkipping}, {"deaths", testDeaths}, {"direct requests", testDirectRequests},
-		{"secrets", testSecrets}, {"changed file", testChangedFile},
+		{"secrets", testSecrets}, {"wrong guess", testWrongGuess}, {"changed file", testChangedFile},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			b := *shared
@@ -323,4 +323,20 @@ func TestRestrictedStores(t *testing.T) {
 	b.compare(joinQuery)
 	assert.Regexp(t, `parts:\{stores:0, gateway:3\}, repeated:"store \d+: .*endpoint is not allowed`, b.analyze(joinQuery))
 	b.withExchanges(func() { b.compare(shuffleQuery) })
+}
+
+// A statement also runs again if it is a store that meets the row which contradicts the sample.
+func testWrongGuess(b *bucket) {
+	for i, last := range []string{"2.5", "2.5", "0.125"} {
+		b.put(fmt.Sprintf("prices/%d.csv", i), []byte("id,price\n"+strings.Repeat("1,2.5\n", 20)+fmt.Sprint(2+i, ",", last)))
+	}
+	file := "read_csv('" + b.s3.URL("shop/sales/prices/*.csv") + "', sample_size = 10)"
+	check := func() {
+		b.watched.drain()
+		b.s.want("SELECT MIN(a.price), COUNT(*) FROM "+file+" a JOIN "+file+" b USING (id)", "0.125|3603")
+		requests, _ := b.watched.drain()
+		assert.NotEmpty(b.t, requests)
+	}
+	check()
+	b.withExchanges(check)
 }

@@ -29,8 +29,9 @@ type Finder struct {
 	Context context.Context
 	Access  serverfiles.Access
 	Warn    func(message string)
-	// Failed is set once Describe has returned an error.
-	Failed bool
+	Typing  *filescan.Typing
+	// Failed is set once Describe has returned an error, and Guessed once it has guessed columns from a sample.
+	Failed, Guessed bool
 
 	found map[string]*found // by the call
 }
@@ -63,10 +64,11 @@ func (f *Finder) find(function string, patterns []string, options []filescan.Opt
 	if !ok {
 		return nil, sqlerr.NotSupported("%s", function)
 	}
-	t, err := filescan.Describe(f.Context, accessOf(f.Access), format, patterns, options)
+	t, err := f.Typing.Describe(f.Context, accessOf(f.Access), format, patterns, options)
 	if err != nil {
 		return nil, clientError(function, location(patterns), err)
 	}
+	f.Guessed = f.Guessed || t.Guess
 	for _, w := range t.Warnings {
 		f.Warn(w)
 	}

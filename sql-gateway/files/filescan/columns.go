@@ -29,9 +29,9 @@ func (s *groupScan) newColumn(col int) (parquetColumn, error) {
 	default:
 		c := &flatColumn{scan: s, builder: b, node: n, cells: schema.Cells(k, d)}
 		if !r.inUTC(col) {
-			c.kernel = schema.Kernel(k, b.Type, r.location)
+			c.kernel = schema.Kernel(k, b.Type, r.location, r.Columns[col].Origin.Rule.Narrow)
 		} else if schema.HasZone(k) {
-			c.kernel = schema.Kernel(k, b.Type, time.UTC)
+			c.kernel = schema.Kernel(k, b.Type, time.UTC, r.Columns[col].Origin.Rule.Narrow)
 		}
 		return c, nil
 	}

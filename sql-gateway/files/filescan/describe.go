@@ -23,6 +23,8 @@ type Table struct {
 	Rows, Bytes int64
 	// Warnings says what is left out of the sample, or changed.
 	Warnings []string
+	// Guess is true if the columns are those of a sample that lacks some rows. A scan may then fail with a tabular.GuessError.
+	Guess bool
 
 	options  []Option
 	settings *settings
@@ -86,7 +88,7 @@ func (t *Table) Remote() bool {
 }
 
 // Describe finds the files of patterns, and their columns.
-func Describe(ctx context.Context, a Access, f Format, patterns []string, options []Option) (*Table, error) {
+func (ty *Typing) Describe(ctx context.Context, a Access, f Format, patterns []string, options []Option) (*Table, error) {
 	s, err := parseOptions(f, options)
 	if err != nil {
 		return nil, err
@@ -106,7 +108,7 @@ func Describe(ctx context.Context, a Access, f Format, patterns []string, option
 	if f == Parquet {
 		err = t.describeParquet(ctx)
 	} else {
-		err = t.describeText(ctx)
+		err = t.describeText(ctx, ty.Whole)
 	}
 	if err == nil {
 		err = t.addPathColumns(ctx)
@@ -119,6 +121,9 @@ func Describe(ctx context.Context, a Access, f Format, patterns []string, option
 	}
 	for i := range t.Columns {
 		c := &t.Columns[i]
+		if ty.Stored {
+			c.origin.Rule = c.origin.Rule.Narrowed(ty.InUTC, slices.Contains(ty.wide, c.Name))
+		}
 		if c.Type = c.origin.Rule.Type; c.Field() == nil {
 			return nil, fmt.Errorf("column %s: the type %s is not supported", c.Name, c.Type)
 		}

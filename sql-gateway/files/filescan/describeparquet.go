@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/parquet-go/parquet-go/format"
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
@@ -69,32 +68,28 @@ func newFooter(f *File, file *parquet.File, s *settings) (*footer, error) {
 	return &footer{file: file, schema: schema}, err
 }
 
-// typedFooter is a footer with the types of its columns. That of a column of only NULLs is empty.
-type typedFooter struct {
-	*footer
-	types []string
-}
-
 func (t *Table) describeParquet(ctx context.Context) error {
 	files, bytes := 1, int64(0)
 	if t.footers = make(map[int]*footer); t.settings.union {
 		files = len(t.Files)
 	}
 	var types, units []string
-	err := inOrder(ctx, files, footersWidth, t.readTypes, func(i int, f typedFooter) error {
+	err := inOrder(ctx, files, footersWidth, func(ctx context.Context, i int) (*footer, error) {
+		return t.opener.readFooter(ctx, &t.Files[i], t.settings)
+	}, func(i int, f *footer) error {
 		if i < plannedFilesMax {
-			t.footers[i] = f.footer
+			t.footers[i], t.Warnings = f, append(t.Warnings, f.schema.Warnings()...)
 		}
 		t.Rows, bytes = t.Rows+f.file.NumRows, bytes+t.Files[i].Size
-		known := make([]bool, len(f.types))
+		known := make([]bool, len(f.schema.Names))
 		for source, k := range tabular.MatchColumns(t.sources, f.schema.Names) {
 			if k >= 0 {
-				types[source], known[k] = commonType(types[source], f.types[k]), true
+				types[source], known[k] = commonType(types[source], f.schema.Type(k)), true
 			}
 		}
 		for k, name := range f.schema.Names {
 			if !known[k] {
-				t.sources, types = append(t.sources, tabular.SourceName(name, k)), append(types, f.types[k])
+				t.sources, types = append(t.sources, tabular.SourceName(name, k)), append(types, f.schema.Type(k))
 				units = append(units, f.schema.DurationUnit(k))
 			}
 		}
@@ -120,53 +115,6 @@ func (t *Table) describeParquet(ctx context.Context) error {
 	}
 	t.estimateColumns()
 	return nil
-}
-
-func (t *Table) readTypes(ctx context.Context, file int) (f typedFooter, err error) {
-	if f.footer, err = t.opener.readFooter(ctx, &t.Files[file], t.settings); err != nil {
-		return f, err
-	}
-	f.types = make([]string, len(f.schema.Names))
-	for k, name := range f.schema.Names {
-		var certain bool
-		f.types[k], certain = f.schema.Type(k)
-		if n, flat := f.schema.Node(k); !flat || t.settings.text.Types[strings.ToLower(name)] != "" {
-			continue
-		} else if _, isNull := n.LogicalType.Value.(*format.NullType); isNull {
-			f.types[k] = ""
-		} else if !certain {
-			if f.types[k], err = f.sampleType(&fileReader{ctx: ctx, opener: t.opener, file: &t.Files[file]}, k); err != nil {
-				return f, err
-			}
-		}
-		if strings.HasPrefix(f.types[k], "TIMESTAMP") && f.exceedsTimestamp(k) {
-			f.types[k] = microType
-		}
-	}
-	return f, nil
-}
-
-// sampleType infers the type of a flat column from its first values.
-func (f *footer) sampleType(r *fileReader, k int) (string, error) {
-	const readAhead = 128 << 10
-	var pages parquet.Pages
-	defer pages.Close()
-	var chunk parquet.Chunk
-	n, _ := f.schema.Node(k)
-	if at := slices.IndexFunc(f.groups, func(g parquet.Group) bool { return g.Rows > 0 }); at >= 0 {
-		chunk = f.groups[at].Chunks[n.First]
-	}
-	values, err := pages.Column(n, chunk, parquet.Streamed(r, chunk, readAhead))
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", r.file.Path, err)
-	}
-	return f.schema.Sample(r.ctx, k, values, leastSampleRows)
-}
-
-// exceedsTimestamp reports whether the statistics of a column show times that only DATETIME holds.
-func (f *footer) exceedsTimestamp(k int) bool {
-	narrow, wide := f.newBounds(k, fieldOf("TIMESTAMP(6)")), f.newBounds(k, fieldOf(microType))
-	return slices.ContainsFunc(f.groups, func(g parquet.Group) bool { return wide.zone(&g).Bounded && !narrow.zone(&g).Bounded })
 }
 
 // estimateColumns sets the statistics of the stored columns from the footers.
@@ -237,7 +185,7 @@ func (e *estimate) add(f *footer, k int, ft *tipb.FieldType) {
 }
 
 func (e *estimate) setBounds(c *Column, rows int64) {
-	if e.zone.Kind == column.Bytes {
+	if e.zone.Kind == column.Bytes || e.zone.Kind == column.Decimal128 {
 		return
 	}
 	b := column.NewBuilder(e.field, 2)

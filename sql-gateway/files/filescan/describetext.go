@@ -2,6 +2,7 @@ package filescan
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -46,9 +47,13 @@ func (l *textLayout) check(f *File, text *tabular.Text) error {
 	return nil
 }
 
-func (t *Table) describeText(ctx context.Context) error {
+// describeText infers the columns from a sample, which has all rows if whole is true or if fewer are ambiguous.
+func (t *Table) describeText(ctx context.Context, whole bool) error {
 	s, files := t.settings, len(t.Files)
 	sample, rows := tabular.NewSample(&s.text), s.text.SampleLines
+	if whole {
+		rows = 0
+	}
 	if rows > 0 && !s.union && files > sampledFilesMax {
 		files, sample.Partial = sampledFilesMax, true
 	}
@@ -80,9 +85,12 @@ func (t *Table) describeText(ctx context.Context) error {
 		return err
 	}
 	columns, findings, err := sample.Columns(ctx)
-	if err != nil {
+	if sample.Partial && errors.As(err, new(*tabular.AmbiguousError)) {
+		return t.describeText(ctx, true)
+	} else if err != nil {
 		return err
 	}
+	t.Guess = sample.Partial && !s.allColumns
 	if t.Rows, t.Warnings = sample.Rows, findings; sample.Partial {
 		t.Rows = max(int64(float64(sample.Rows)/float64(sample.Bytes+1)*float64(t.textBytes())), sample.Rows)
 	}

@@ -19,8 +19,8 @@
 // # Failure
 //
 // Every read checks the file's version, and fails with objectstore.ErrChanged. Requests to S3 are retried by package objectstore. A
-// value that does not fit its column fails the scan if the query needs it. A Task yields the same rows in the same order wherever
-// it runs, so it can be repeated.
+// value that does not fit its column fails the scan if the query needs it. If the type was a guess, Typing.Correct prepares another
+// run of the statement. A Task yields the same rows in the same order wherever it runs, so it can be repeated.
 //
 // # Cost
 //

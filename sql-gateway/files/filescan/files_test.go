@@ -22,7 +22,7 @@ import (
 
 func TestPatterns(t *testing.T) {
 	f := files{"d/SUCCESS": "", "d/a.csv.part": "x", "d/_metadata": "x", "d/.a.csv.crc": "x", "d/_temporary/a.csv": "n\n1\n"}
-	for _, name := range []string{"p/q/k=x.part/c", "p/q/_k=1/c", "a.csv", "b.csv", "ab.txt", "d/a.csv", "d/e/a.csv", "d/e/f/b.csv", "[x].csv", "x.csv"} {
+	for name := range strings.FieldsSeq("p/q/k=x.part/c p/q/_k=1/c a.csv b.csv ab.txt d/a.csv d/e/a.csv d/e/f/b.csv [x].csv x.csv") {
 		f[name] = "n\n1\n"
 	}
 	for pattern, want := range map[string]string{
@@ -41,11 +41,11 @@ func TestPatterns(t *testing.T) {
 		"z*": fs.ErrNotExist, "s3://b/z?.csv?secret-access-key=hidden": fs.ErrNotExist, "no/such": fs.ErrNotExist,
 		"../a.csv": ErrOutside, "/other/a.csv": ErrOutside, "d/../../*": ErrOutside, "file:///other/*": ErrOutside,
 	} {
-		_, err := Describe(t.Context(), f.access(), CSV, []string{pattern}, nil)
+		_, err := new(Typing).Describe(t.Context(), f.access(), CSV, []string{pattern}, nil)
 		require.ErrorIs(t, err, want, pattern)
 		require.NotContains(t, err.Error(), "hidden")
 	}
-	_, err := Describe(t.Context(), Access{}, CSV, []string{"a.csv"}, nil)
+	_, err := new(Typing).Describe(t.Context(), Access{}, CSV, []string{"a.csv"}, nil)
 	require.ErrorIs(t, err, ErrNoLocalFiles)
 }
 
@@ -60,7 +60,7 @@ func TestLinkedDirectories(t *testing.T) {
 		require.NoError(t, os.Symlink(target, filepath.Join(root, link)))
 	}
 	for _, pattern := range []string{"data/*/*/*.csv", "data/*/**/*.csv", "data/**"} {
-		table, err := Describe(t.Context(), Access{Local: os.DirFS(root), Dir: root}, CSV, []string{pattern}, nil)
+		table, err := new(Typing).Describe(t.Context(), Access{Local: os.DirFS(root), Dir: root}, CSV, []string{pattern}, nil)
 		require.NoError(t, err)
 		out, err := query{columns: []string{"filename"}}.run(t.Context(), table)
 		require.NoError(t, err)
@@ -79,13 +79,14 @@ func TestLimits(t *testing.T) {
 	for i := range filesMax + 1 {
 		many[fmt.Sprint(i)] = "x"
 	}
-	_, err := Describe(t.Context(), Access{Open: func(string) (objectstore.Store, error) { return memoryBucket{files: many}, nil }},
-		CSV, []string{"s3://b/*"}, nil)
+	_, err := new(Typing).Describe(t.Context(), Access{Open: func(string) (objectstore.Store, error) {
+		return memoryBucket{files: many}, nil
+	}}, CSV, []string{"s3://b/*"}, nil)
 	require.ErrorIs(t, err, ErrLimit)
-	_, err = Describe(t.Context(), files{"f": strings.Repeat("a,", columnsMax) + "a\n"}.access(), CSV, []string{"f"}, nil)
+	_, err = new(Typing).Describe(t.Context(), files{"f": strings.Repeat("a,", columnsMax) + "a\n"}.access(), CSV, []string{"f"}, nil)
 	require.ErrorIs(t, err, ErrLimit)
 	keys := lines(columnsMax, func(i int) string { return fmt.Sprintf(`{"a%d": 1, "b%[1]d": 1}`, i) })
-	_, err = Describe(t.Context(), files{"f": keys + "malformed"}.access(), JSON, []string{"f"}, nil)
+	_, err = new(Typing).Describe(t.Context(), files{"f": keys + "malformed"}.access(), JSON, []string{"f"}, nil)
 	require.ErrorIs(t, err, ErrLimit)
 }
 
@@ -127,7 +128,7 @@ func TestChangedLocalFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f")
 	require.NoError(t, os.WriteFile(path, []byte("a\n1\n"), 0o600))
-	table, err := Describe(t.Context(), Access{Local: os.DirFS(dir), Dir: dir}, CSV, []string{"f"}, nil)
+	table, err := new(Typing).Describe(t.Context(), Access{Local: os.DirFS(dir), Dir: dir}, CSV, []string{"f"}, nil)
 	require.NoError(t, err)
 	require.Equal(t, []string{"1"}, rowsOf(t, table))
 	require.NoError(t, os.Chtimes(path, epoch, epoch))
@@ -143,7 +144,7 @@ func TestS3(t *testing.T) {
 	require.NoError(t, store.Put(t.Context(), "a/f.parquet",
 		func(w io.Writer) error { _, err := io.WriteString(w, content); return err }))
 	describeS3 := func(pattern string) *Table {
-		table, err := Describe(t.Context(), Access{Open: objectstore.Open}, Parquet, []string{server.URL(pattern)}, nil)
+		table, err := new(Typing).Describe(t.Context(), Access{Open: objectstore.Open}, Parquet, []string{server.URL(pattern)}, nil)
 		require.NoError(t, err)
 		return table
 	}
@@ -205,9 +206,9 @@ func TestDirectoryIsReplacedWhileListed(t *testing.T) {
 		require.NoError(t, os.Rename(filepath.Join(root, "out"), filepath.Join(root, "old")))
 		require.NoError(t, os.Rename(filepath.Join(root, "new"), filepath.Join(root, "out")))
 	})}}
-	_, err := Describe(t.Context(), a, CSV, []string{"out/*/*.csv"}, nil)
+	_, err := new(Typing).Describe(t.Context(), a, CSV, []string{"out/*/*.csv"}, nil)
 	require.ErrorIs(t, err, objectstore.ErrChanged)
-	table, err := Describe(t.Context(), a, CSV, []string{"out/*/*.csv"}, nil)
+	table, err := new(Typing).Describe(t.Context(), a, CSV, []string{"out/*/*.csv"}, nil)
 	require.NoError(t, err)
 	require.Len(t, table.Files, 2)
 }

@@ -199,7 +199,7 @@ func textOf(d datum.Datum, ft *tipb.FieldType) string {
 
 func describe(t testing.TB, f files, format Format, pattern string, options ...string) *Table {
 	t.Helper()
-	table, err := Describe(t.Context(), f.access(), format, strings.Split(pattern, " "), with(options...))
+	table, err := new(Typing).Describe(t.Context(), f.access(), format, strings.Split(pattern, " "), with(options...))
 	require.NoError(t, err)
 	return table
 }
@@ -228,7 +228,7 @@ func requireSameRows(t require.TestingT, want, got []string) {
 // errorOf returns the message with which describing fails, or all ways of reading.
 func errorOf(t *testing.T, f files, format Format, pattern string, options ...string) (message string) {
 	t.Helper()
-	table, err := Describe(t.Context(), f.access(), format, strings.Split(pattern, " "), with(options...))
+	table, err := new(Typing).Describe(t.Context(), f.access(), format, strings.Split(pattern, " "), with(options...))
 	if err != nil {
 		return err.Error()
 	}
@@ -301,4 +301,16 @@ func call(sig tipb.ScalarFuncSig, args ...*tipb.Expr) *tipb.Expr {
 
 func newEnv() *executor.Env {
 	return &executor.Env{Expr: &expr.Context{Location: time.UTC, Warnings: new(expr.Warnings)}, Memory: executor.NewMemory(0)}
+}
+
+// settled runs a table as a statement does, again while a guess was wrong. It returns the last one and its rows.
+func settled(t *testing.T, typing Typing, f files, format Format, pattern string, options ...string) (*Table, []string) {
+	t.Helper()
+	for {
+		table, err := typing.Describe(t.Context(), f.access(), format, strings.Split(pattern, " "), with(options...))
+		require.NoError(t, err)
+		if _, err = (query{}).run(t.Context(), table); !typing.Correct(err) {
+			return table, rowsOf(t, table)
+		}
+	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/memcmp"
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/scheduler"
 	"github.com/scree-db/scree/sql-gateway/files/tabular"
@@ -65,7 +66,7 @@ func sales(n int) []sale {
 		*s = sale{
 			ID: int64(i), Kind: []string{"apple", "Äpfel", "", "pear"}[i/7%4], Prefix: fmt.Sprintf("k%05d", i), Bytes: word[i%8:],
 			Fixed: [3]byte(word[5:]), Delta: int32(random.Uint32()), U32: uint32(i) << 20, U64: uint64(i) << 52, Float: float32(i) / 3,
-			Coded: []float64{1.5, -2, math.NaN(), math.Inf(1)}[i%2+i/2500*2%4], Price: int64(i*37 - 5000), Short: [7]byte(word[1:]),
+			Coded: []float64{1.5, -2, math.NaN(), 7}[i%2+i/2500*2%4], Price: int64(i*37 - 5000), Short: [7]byte(word[1:]),
 			Day: int32(i*1000 - 719162), Instant: time.Unix(1774740000+int64(i)*9000, int64(i)*1000), Local: random.Int64N(4e13) - 2e13,
 			Nanos: random.Int64N(1e15) * 1000, Clock: random.Int64N(86400e6), UUID: [16]byte(slices.Repeat(word, 2)),
 			List: make([]int32, i%3), Group: int64(i%11 + 1),
@@ -306,17 +307,70 @@ func TestDurationsInDifferentUnits(t *testing.T) {
 	require.Equal(t, []string{"00:00:01.000000", "00:00:01.000000"}, rows)
 }
 
-func TestParquetTypesThatDependOnValues(t *testing.T) {
-	type times struct {
-		Early time.Time `parquet:"early,timestamp(microsecond)"`
-		Nanos int64     `parquet:"nanos,timestamp(nanosecond:local)"`
+// The values of a file have no part in its types.
+func TestParquetTypesComeFromTheSchema(t *testing.T) {
+	type fee struct {
+		Rate [16]byte `parquet:"rate,decimal(18:38)"`
 	}
-	f := files{"f": writeParquet(t, []times{{epoch.AddDate(-5, 0, 0), 1}}, 9)}
-	table := describe(t, f, Parquet, "f")
-	require.Equal(t, "early DATETIME(6), nanos LONGTEXT", schemaOf(table))
-	require.Equal(t, []string{"1965-01-01 00:00:00.000000|1970-01-01 00:00:00.000000001"}, rowsOf(t, table))
-	f["late"] = writeParquet(t, []times{{epoch.AddDate(5, 0, 0), 1000}, {epoch.AddDate(5, 0, 0), 1001}}, 1)
-	require.Contains(t, errorOf(t, f, Parquet, "late"), "late: row 2: '1970-01-01 00:00:00.000001001' in column nanos does not fit")
+	type row struct {
+		Instant time.Time `parquet:"instant,timestamp(microsecond)"`
+		Nanos   int64     `parquet:"nanos,timestamp(nanosecond:local)"`
+		Fee     fee       `parquet:"fee"`
+	}
+	var third fee
+	binary.BigEndian.PutUint64(third.Rate[8:], 333_333_333_333_333_333)
+	rows := []row{{epoch.AddDate(5, 0, 0), 1000, fee{}}, {epoch.AddDate(-5, 0, 0), 1999, third}, {epoch.AddDate(200, 0, 0), -1, fee{}}}
+	f := files{"plain": writeParquet(t, rows[:1], 9), "all": writeParquet(t, rows, 1)}
+	for name := range f {
+		table := describe(t, f, Parquet, name)
+		require.Equal(t, "instant TIMESTAMP(6), nanos DATETIME(6), fee LONGTEXT", schemaOf(table))
+		require.Contains(t, strings.Join(table.Warnings, "\n"), "column nanos has nanoseconds")
+	}
+	require.Equal(t, []string{
+		`1965-01-01 00:00:00.000000|1970-01-01 00:00:00.000001|{"rate":0.333333333333333333}`,
+		`2170-01-01 00:00:00.000000|1969-12-31 23:59:59.999999|{"rate":0.000000000000000000}`,
+	}, rowsOf(t, describe(t, f, Parquet, "all"))[1:])
+}
+
+func TestInfinityIsRefused(t *testing.T) {
+	f := files{
+		"flat":   writeParquet(t, []struct{ X float64 }{{math.NaN()}, {math.Inf(1)}}, 9),
+		"nested": writeParquet(t, []struct{ X []float64 }{{[]float64{math.NaN(), math.Inf(-1)}}}, 9),
+	}
+	require.Contains(t, errorOf(t, f, Parquet, "flat"), "row 2: '+Inf' in column X: SQL has no infinity")
+	require.Contains(t, errorOf(t, f, Parquet, "nested"), "does not fit JSON")
+	require.Equal(t, []string{"[null,-Infinity]"}, rowsOf(t, describe(t, f, Parquet, "nested", "types={x:text")))
+}
+
+// Each file has its own calendar, and its statistics skip no day that the conversion has moved.
+func TestSparkLegacyCalendar(t *testing.T) {
+	type day struct {
+		Day int32 `parquet:"day,date"`
+	}
+	days := []day{{-719164}, {-171655}, {-171596}, {-141428}, {-141427}}
+	f := files{"new": writeParquet(t, days[1:2], 1)}
+	f["old"] = writeParquet(t, days, 1, writer.KeyValueMetadata("org.apache.spark.legacyDateTime", ""))
+	table := describe(t, f, Parquet, "new old")
+	require.Equal(t, []string{"1500-01-10", "0001-01-01", "1500-01-01", "1500-03-01", "1582-10-04", "1582-10-15"}, rowsOf(t, table))
+	ft := fieldOf("DATE")
+	constant, less := constantOf(datum.NewTime(value.MakeTime(1500, 1, 2, 0, 0, 0, 0)), ft)
+	out, err := query{where: []*tipb.Expr{call(less, ref(0, ft), constant)}}.run(t.Context(), table)
+	require.NoError(t, err)
+	require.Equal(t, []string{"0001-01-01", "1500-01-01"}, out.rows)
+}
+
+// A table gets the narrow type of each column whose values all fit.
+func TestStoredTypes(t *testing.T) {
+	type row struct {
+		Code, Note string
+		Near       time.Time `parquet:"near,timestamp(microsecond)"`
+		Far        time.Time `parquet:"far,timestamp(microsecond)"`
+	}
+	soon, spaces := epoch.AddDate(50, 0, 0), "x"+strings.Repeat(" ", 255)
+	f := files{"k=a/f": writeParquet(t, []row{{"a", "b", soon, soon}, {strings.Repeat("é", 255), spaces, soon, epoch}}, 1)}
+	table, rows := settled(t, Typing{Stored: true, InUTC: true}, f, Parquet, "**")
+	require.Equal(t, "Code VARCHAR(255), Note LONGTEXT, near TIMESTAMP(6), far DATETIME(6), k VARCHAR(255)", schemaOf(table))
+	require.Contains(t, rows[1], spaces)
 }
 
 func TestMemoryDoesNotGrowWithFiles(t *testing.T) {
@@ -353,7 +407,7 @@ func FuzzParquet(f *testing.F) {
 	f.Add(writeParquet(f, sales(20), 12))
 	f.Add(writeParquet(f, sales(9), 9, writer.DataPageVersion(1), writer.Compression(&writer.Snappy)))
 	f.Fuzz(func(t *testing.T, content string) {
-		table, err := Describe(t.Context(), files{"f": content}.access(), Parquet, []string{"f"}, nil)
+		table, err := new(Typing).Describe(t.Context(), files{"f": content}.access(), Parquet, []string{"f"}, nil)
 		if err != nil || table.Rows > 1000 || table.Rows < 0 {
 			require.NotErrorAs(t, err, new(*scheduler.PanicError))
 			return

@@ -45,8 +45,10 @@ type scanSpec struct {
 	Sources   []string
 	Layout    textLayout
 	Columns   []scanColumn
-	// Checked has all stored columns if bad rows are left out. Those do not depend on the columns that a query needs.
+	// Checked has the columns with a given type if bad rows are left out. Those do not depend on the columns that a query needs.
 	Checked []scanColumn
+	// Guess is Table.Guess.
+	Guess bool
 	// RangeBytes is the distance between the offsets at which a text may be divided.
 	RangeBytes int64
 
@@ -71,7 +73,7 @@ func (s *scanSpec) newFilter(x *expr.Context) *zonemap.Filter {
 	if !x.Enabled(optimization.ZoneMaps) {
 		return nil
 	}
-	return zonemap.New(s.conditions, s.fields, x)
+	return zonemap.NewWide(s.conditions, s.fields, x)
 }
 
 // Plan returns the task that reads what a request needs.
@@ -82,7 +84,7 @@ func (t *Table) Plan(ctx context.Context, r Request) (*Task, error) {
 func (t *Table) plan(ctx context.Context, r Request, rangeBytes int64) (*Task, error) {
 	s := &scanSpec{
 		Format: t.Format, Options: t.options, Locations: t.opener.locations, Sources: t.sources, RangeBytes: rangeBytes,
-		Layout: t.layout, settings: t.settings, fields: slices.Clone(r.Fields), conditions: r.Conditions,
+		Layout: t.layout, Guess: t.Guess, settings: t.settings, fields: slices.Clone(r.Fields), conditions: r.Conditions,
 	}
 	for i, at := range r.Columns {
 		c := &t.Columns[at]
@@ -93,7 +95,7 @@ func (t *Table) plan(ctx context.Context, r Request, rangeBytes int64) (*Task, e
 		}
 	}
 	for _, c := range t.Columns {
-		if c.origin.Role == stored && t.settings.text.SkipBadRows {
+		if c.origin.Role == stored && c.origin.Rule.Given && t.settings.text.SkipBadRows {
 			s.Checked = append(s.Checked, scanColumn{c.Name, c.origin})
 		}
 	}

@@ -2,12 +2,14 @@ package filescan
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/decimal128"
 	"github.com/parquet-go/parquet-go/format"
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -105,16 +107,18 @@ func (f *footer) newBounds(k int, ft *tipb.FieldType) bounds {
 	if !flat {
 		return bounds{}
 	}
-	return bounds{n, column.KindOf(ft), f.schema.Kernel(k, ft, time.UTC)}
+	return bounds{n, column.KindOf(ft), f.schema.Kernel(k, ft, time.UTC, false)}
 }
 
 // zone returns the zone of the column in a row group. Bounds that a kernel accepts show that it accepts the values between them, so
-// none of these is an infinity, which is NULL in SQL. Only NaN lies outside.
+// none of these is an infinity, which is an error. Only NaN lies outside.
 func (b bounds) zone(g *parquet.Group) column.Zone {
 	z := unknownZone
 	if z.Kind = b.kind; b.node == nil || g.Rows == 0 {
 		return z
 	}
+	var words [2]uint64
+	var wide [2]decimal128.Num
 	s := &g.Chunks[b.node.First].Statistics
 	switch {
 	case s.Nulls == g.Rows && len(s.Max) == 0 && b.node.Is(format.Optional):
@@ -124,27 +128,30 @@ func (b bounds) zone(g *parquet.Group) column.Zone {
 		return z
 	case b.kernel.Strings != nil:
 		z.Min.Bytes, z.Max.Bytes = s.Min, s.Max
-	case b.kernel.Words == nil:
-		return z
-	default:
-		var words [2]uint64
-		both := parquet.Values{Len: 2, Data: slices.Concat(s.Min, s.Max)}
-		if b.node.Type.V == format.ByteArray {
-			both.Starts, both.Ends = []int32{0, int32(len(s.Min))}, []int32{int32(len(s.Min)), int32(len(both.Data))}
-		} else {
-			both.Width = len(s.Max)
-		}
-		if !b.kernel.Words(words[:], &both) {
-			return z
-		}
+	case b.kernel.Wide != nil && b.kernel.Wide(wide[:], b.extremes(s)):
+		z.Min, z.Max = zonemap.WideBound(wide[0]), zonemap.WideBound(wide[1])
+	case b.kernel.Words != nil && b.kernel.Words(words[:], b.extremes(s)):
 		z.Min, z.Max = boundOf(b.kind, words[0]), boundOf(b.kind, words[1])
+	default:
+		return z
 	}
-	z.Bounded = z.Min.Int64 <= z.Max.Int64 && z.Min.Uint64 <= z.Max.Uint64 && z.Min.Float64 <= z.Max.Float64 &&
-		bytes.Compare(z.Min.Bytes, z.Max.Bytes) <= 0
+	z.Bounded = cmp.Or(cmp.Compare(z.Min.Int64, z.Max.Int64), cmp.Compare(z.Min.Uint64, z.Max.Uint64),
+		cmp.Compare(z.Min.Float64, z.Max.Float64), bytes.Compare(z.Min.Bytes, z.Max.Bytes)) <= 0
 	if z.Bounded && b.kind != column.Float64 && (s.Nulls == 0 || b.node.Is(format.Required)) {
 		z.Nulls = 0
 	}
 	return z
+}
+
+// extremes returns the minimum and the maximum as two values of the column.
+func (b bounds) extremes(s *parquet.Statistics) *parquet.Values {
+	both := &parquet.Values{Len: 2, Data: slices.Concat(s.Min, s.Max)}
+	if b.node.Type.V == format.ByteArray {
+		both.Starts, both.Ends = []int32{0, int32(len(s.Min))}, []int32{int32(len(s.Min)), int32(len(both.Data))}
+	} else {
+		both.Width = len(s.Max)
+	}
+	return both
 }
 
 func boundOf(k column.Kind, word uint64) column.Bound {

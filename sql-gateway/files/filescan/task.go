@@ -66,7 +66,7 @@ func (t *Task) Divide(n int) (tasks []*Task) {
 }
 
 // wireVersion begins a serialized task. It changes with the meaning of any field, including those of tabular.Rule.
-const wireVersion = 1
+const wireVersion = 2
 
 type wireTask struct {
 	Spec               *scanSpec

@@ -165,6 +165,7 @@ func (r *reader) openPiece(t *textRange, p tabular.Piece) (executor.Scan, error)
 			s.columns[i], wanted = textColumn{len(wanted), d, column.NewBuilder(r.fields[i], 0)}, append(wanted, c.Origin.Source)
 		}
 		s.records = tabular.NewRows(r.Sources, wanted)
+		s.records.Guess = r.Guess
 		for _, c := range r.Checked {
 			d, err := tabular.NewDecoder(c.Name, c.Origin.Rule, fieldOf(c.Origin.Rule.Type), r.location, &r.settings.text)
 			if err != nil {

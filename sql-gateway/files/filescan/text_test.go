@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
@@ -157,9 +158,9 @@ func TestFilesAgreeOnHeader(t *testing.T) {
 func TestIgnoreErrors(t *testing.T) {
 	for format, text := range map[Format]string{
 		CSV:  "a,b\n1,1\n2,2,2\n" + strings.Repeat("1,1\n", 300) + "3,x\n4\n\"5,5\n6,\xff\n7,7\n",
-		JSON: "{\"a\":1,\"b\":1}\n{\"a\":\n" + strings.Repeat("{\"a\":1}\n", 300) + "{\"b\":\"x\"}\n{\"c\":1}\n[]\nx\n{\"a\":7}\n",
+		JSON: "{\"a\":1,\"b\":1}\n{\"a\":\n" + strings.Repeat("{\"a\":1}\n", 300) + "{\"b\":\"x\"}\n{\"b\":[]}\n[]\nx\n{\"a\":7}\n",
 	} {
-		table := describe(t, files{"f": text}, format, "s3://b/f", "ignore_errors=true", "sample_size=10")
+		table, _ := settled(t, Typing{}, files{"f": text}, format, "s3://b/f", "ignore_errors=true", "sample_size=10", "types={b:int")
 		for _, q := range ways {
 			q.columns = []string{"a"}
 			out, err := q.run(t.Context(), table)
@@ -168,6 +169,56 @@ func TestIgnoreErrors(t *testing.T) {
 			require.EqualValues(t, 5, out.counts.BadRows)
 		}
 	}
+}
+
+// The rows of a text are those that a sample of all rows gives, wherever an unusual cell is, and also if bad rows are left out.
+func TestSampleDecidesNoValue(t *testing.T) {
+	for format, cells := range map[Format][]string{
+		CSV: {"", "n/a", "7", "2.5", "2.25", "3.10", "007", "+12", "-1", "x", "true", "03/04/2026", "13/04/2026",
+			"2026-01-02T10:00:00Z", "2099-01-02T10:00:00Z", "2026-01-02T10:00:00.123456789Z"},
+		JSON: {"null", "NaN", "7", "2.25", `"x"`, `"2026-01-02"`, "true", `{"a": 1}`, "[Infinity]"},
+	} {
+		header, line := "id,v\n", "1,%s\n"
+		if format == JSON {
+			header, line = "", "{\"id\": 1, \"v\": %s}\n"
+		}
+		for _, usual := range cells {
+			for _, late := range cells {
+				f := files{"f": header + strings.Repeat(fmt.Sprintf(line, usual), 8) + fmt.Sprintf(line, late)}
+				options := with("header=true", "sample_size=4", "ignore_errors=true")
+				read := func(typing Typing) ([]string, error) {
+					for {
+						var out result
+						table, err := typing.Describe(t.Context(), f.access(), format, []string{"f"}, options)
+						if err == nil {
+							out, err = query{}.run(t.Context(), table)
+						}
+						if !typing.Correct(err) {
+							return out.rows, err
+						}
+					}
+				}
+				want, wantErr := read(Typing{Whole: true})
+				got, err := read(Typing{})
+				if !assert.Equal(t, wantErr, err, "%s after %s", late, usual) || err != nil {
+					continue
+				}
+				assert.Len(t, got, 9, "%s after %s", late, usual)
+				assert.Equal(t, want, got, "%s after %s", late, usual)
+			}
+		}
+	}
+}
+
+// The sample also decides neither whether a column has numbers, nor which columns there are.
+func TestLateValuesGetTheirTypes(t *testing.T) {
+	empty := files{"f": "id,v\n" + strings.Repeat("1,\n", 9) + "2,99\n3,491\n"}
+	table, _ := settled(t, Typing{}, empty, CSV, "f", "sample_size=4")
+	require.Equal(t, "id INT, v INT", schemaOf(table))
+	table, rows := settled(t, Typing{}, files{"f": strings.Repeat("{\"a\": 1}\n", 9) + `{"b": 2}`}, JSON, "f", "sample_size=4",
+		"ignore_errors=true")
+	require.Equal(t, []string{"a INT, b INT", "∅|2"}, []string{schemaOf(table), rows[9]})
+	require.Contains(t, errorOf(t, files{"f": `{"a": 1}{"a": -Infinity}`}, JSON, "f", "ignore_errors=true"), "SQL has no infinity")
 }
 
 func TestSampleLeavesRoom(t *testing.T) {
@@ -209,7 +260,7 @@ func checkDivision(ctx context.Context, t require.TestingT, body, dialect string
 	options := with("all_varchar=true", "header=true", "sep=,", "dialect="+dialect, "encoding=utf-8", "sample_size=2",
 		"max_line_size=40")
 	o.InPlace = tabular.InPlace{Kind: tabular.DelimitedText, FullRows: true, SpanMax: 40, SampleLines: 2}
-	table, err := Describe(ctx, files{"f": text}.access(), CSV, []string{"s3://b/f"}, options)
+	table, err := new(Typing).Describe(ctx, files{"f": text}.access(), CSV, []string{"s3://b/f"}, options)
 	if err != nil {
 		return // the header is detected from more records than the sample has
 	}

@@ -116,6 +116,9 @@ func (t *Table) assign(out *Column, requested string) (err error) {
 		return err
 	}
 	out.Type = cmp.Or(out.Type, c.sqlType(out.notation, int(t.Rows)))
+	if o.Kind != 0 && !out.requested && c.profiles[out.notation].has(zoned) { // see NewDecoder
+		out.Type = strings.Replace(out.Type, "DATETIME", "TIMESTAMP", 1)
+	}
 	out.sql = parseType(out.Type)
 	p := &c.profiles[out.notation]
 	out.Key = c.key && numbers.has(out.notation) && !p.has(negative|huge) && p.most.scale == 0 && out.sql.scale == 0 &&

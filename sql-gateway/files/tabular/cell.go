@@ -40,6 +40,8 @@ func (c cell) isEmpty() bool {
 	return c.form == bare && len(trim(c.text)) == 0 || c.form == spaced && len(c.text) == 0
 }
 
+func (c cell) isInfinite() bool { return c.form == notFinite && string(c.text) != "NaN" }
+
 // isWhiteSpace reports whether the cell has only white space, which is its value and not padding.
 func (c cell) isWhiteSpace() bool { return c.form != bare && len(c.text) > 0 && len(trim(c.text)) == 0 }
 

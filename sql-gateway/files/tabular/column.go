@@ -136,6 +136,7 @@ func (c *column) traitsOf(v cell, value []byte) (t traits) {
 	case v.form == notFinite || v.form != octets && isMissing(value):
 		t |= missing
 		t.set(nonFinite, v.form == notFinite)
+		t.set(infinite, v.isInfinite())
 		t.set(nullInJSON, v.form != verbatim && (v.form != textual || !f.json) && string(value) != jsonNull)
 	default:
 		t |= hasValue

@@ -27,14 +27,6 @@ type conversion struct {
 // keepsSpaces reports whether text without quotes keeps the spaces around it.
 func (o *Options) keepsSpaces() bool { return o.AllText || o.Target != nil || o.Kind != 0 }
 
-// zoneName names the zone in which a DATETIME has times with a zone.
-func (o *Options) zoneName() string {
-	if o.Kind != 0 {
-		return "the session's time zone"
-	}
-	return "UTC"
-}
-
 // storedText returns the value of a cell in a text column.
 func (o *Options) storedText(v cell) []byte {
 	if v.form == bare && !o.keepsSpaces() {

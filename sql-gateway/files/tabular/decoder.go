@@ -18,7 +18,7 @@ import (
 )
 
 // Decoder appends the cells of a column to a vector. The values are those that an import stores. A cell that would have given the
-// column another type, had it been in the sample, is an error. A Decoder is not safe for concurrent use.
+// column another type, had it been in the sample, is a GuessError. A Decoder is not safe for concurrent use.
 type Decoder struct {
 	out       Column
 	rule      Rule
@@ -38,9 +38,13 @@ func (r *Rule) InUTC(field *tipb.FieldType) bool {
 }
 
 // NewDecoder returns the Decoder for a vector whose field has the rule's type, or is InUTC. In the first case, it yields all times
-// that have a zone in loc, whether or not they fit a TIMESTAMP.
+// that have a zone in loc. Unless the rule is Narrow, a TIMESTAMP has the years of a DATETIME, as the instants of files do.
 func NewDecoder(name string, rule Rule, field *tipb.FieldType, loc *time.Location, o *Options) (*Decoder, error) {
-	target, err := assign.NewTarget(name, field)
+	stored := *field
+	if field.Tp == vector.TypeTimestamp && !rule.Narrow {
+		stored.Tp = vector.TypeDatetime
+	}
+	target, err := assign.NewTarget(name, &stored)
 	if err != nil {
 		return nil, err
 	} else if notation(rule.Notation) > text {
@@ -58,10 +62,13 @@ func NewDecoder(name string, rule Rule, field *tipb.FieldType, loc *time.Locatio
 		c.notation = min(c.sql.notations.first(), text)
 	}
 	switch d.quick = func(*vector.Builder, cell) bool { return false }; {
+	case rule.Open != 0:
 	case c.notation == text && (c.sql.name == "VARCHAR" || strings.HasSuffix(c.sql.name, "TEXT")):
 		d.quick = d.quickText
 	case c.notation == pointNumber && c.sql.name == "DOUBLE":
 		d.quick = d.quickDouble
+	case c.notation == pointNumber && rule.mayBeLabels():
+		d.quick = d.quickLabel
 	case c.notation == pointNumber && c.sql.scale <= scaleMax:
 		d.quick = d.quickNumber
 	case times.has(c.notation) && !traits(rule.Traits).has(zoned) && (c.sql.name == "DATE" || c.sql.name == "DATETIME"):
@@ -161,17 +168,24 @@ func (d *Decoder) append(b *vector.Builder, l *layout, i int, v cell) error {
 const spellings = dependent | leadingZeros | plusSign | parentheses | trailingMinus | thousands | shortFields | shortYear
 
 var (
-	errMisfit = errors.New("the value does not fit")
-	errMark   = errors.New("the value may stand for NULL")
+	errMisfit   = errors.New("the value does not fit")
+	errMark     = errors.New("the value may stand for NULL")
+	errInfinite = errors.New("SQL has no infinity")
 )
 
 // check returns an error if the conversion would lose something of a cell that the sample has not shown to be formatting.
 func (d *Decoder) check(l *layout, v cell) error {
 	c, value, r := &d.out.conversion, trim(v.text), &d.rule
 	switch k := c.notation; {
-	case k == text, c.sql.shape != nil, len(value) == 0, v.form == notFinite, k == nested && v.form == document:
+	case c.sql.shape != nil:
 		return nil
-	case k == nested && l.json && v.form != verbatim && (v.form == textual || !JSONColumnChanges(value)):
+	case k == text:
+		return d.checkText(v)
+	case v.isInfinite():
+		return errInfinite
+	case len(value) == 0, v.form == notFinite, k == nested && v.form == document:
+		return nil
+	case k == nested && l.json && !r.Guess && v.form != verbatim && (v.form == textual || !JSONColumnChanges(value)):
 		return nil
 	case isMissing(value) && !slices.ContainsFunc(r.Marks, func(mark string) bool { return bytes.EqualFold([]byte(mark), value) }):
 		return errMark
@@ -194,7 +208,9 @@ func (d *Decoder) check(l *layout, v cell) error {
 	if numbers.has(c.notation) {
 		s.traits &^= shortYear
 	}
-	if c.round || c.sql.name == "DATE" && s.has(daytime) ||
+	truncated := s.has(beyondMicros) && c.sql.scale == fractionMax && (r.Declared || seen.has(beyondMicros)) // and reported
+	if c.round && !truncated || r.Guess && !truncated && s.scale > max(c.sql.scale, r.Scale) ||
+		r.mayBeLabels() && r.respells(s.scale, s.needed < s.scale) || c.sql.name == "DATE" && s.has(daytime) ||
 		c.sql.rounds != 0 && (s.floatLosses(d.literal, v.form, 0)&^seen).has(c.sql.rounds) ||
 		!r.Declared && ((s.traits&^seen).has(spellings) || s.unit != r.Unit || s.has(zoned) != seen.has(zoned)) {
 		return errMisfit
@@ -208,31 +224,35 @@ func (d *Decoder) contradiction(v cell, cause error) error {
 	wider := "TEXT"
 	if v.form == octets {
 		value, wider = "a binary string", "BLOB"
-	} else if d.out.sql.name == "TIMESTAMP" && new(scalar).isWideTime(v, o) {
-		wider = "DATETIME"
 	}
-	remedies := []string{o.spell("type", name+"="+wider) + " sets another type"}
-	origin := "its type in the sample"
+	origin, remedies := "its type", []string{o.spell("type", name+"="+wider) + " sets another type"}
 	switch {
+	case errors.Is(cause, errInfinite):
+		return fmt.Errorf("%s in column %s: %w; %s", value, name, cause, remedies[0])
+	case d.rule.Narrow && (errors.Is(cause, errTooLong) || new(scalar).isWideTime(v, o)):
+		return &GuessError{fmt.Errorf("%s in column %s does not fit %s; %s", value, name, d.rule.Type, remedies[0]), name}
+	case d.out.sql.notations == times && !errors.Is(cause, errMisfit) && new(scalar).isWideTime(v, o):
+		return fmt.Errorf("%s in column %s is outside the years 1 to 9999 in the session's time zone; use SET time_zone = '+00:00'",
+			value, name)
 	case d.rule.Given:
 		origin = "its given type"
 	case d.rule.Declared:
-		origin = "its type"
 		remedies = append(remedies, "union_by_name=true considers the types of all files")
-	default:
-		remedies = append(remedies, o.spell("sample", "-1")+" samples all rows")
-	}
-	if d.out.sql.name == "DATETIME" && new(scalar).isWideTime(v, o) {
-		remedies = []string{"SET time_zone = '+00:00' keeps it within the years 1 to 9999"}
+	case d.rule.Guess:
+		origin, remedies = "its type in the sample", append(remedies, o.spell("sample", "-1")+" samples all rows")
 	}
 	if errors.Is(cause, errMark) && o.Kind == DelimitedText {
 		remedies = append(remedies, o.spell("null", string(trim(v.text)))+" makes it NULL")
 	}
-	return fmt.Errorf("%s in column %s does not fit %s, %s; %s", value, name, d.rule.Type, origin, strings.Join(remedies, ", "))
+	err := fmt.Errorf("%s in column %s does not fit %s, %s; %s", value, name, d.rule.Type, origin, strings.Join(remedies, ", "))
+	if d.rule.Guess {
+		return &GuessError{error: err}
+	}
+	return err
 }
 
-// isWideTime reports whether a cell is a time that DATETIME holds and TIMESTAMP does not.
+// isWideTime reports whether a cell is an instant that no stored TIMESTAMP holds.
 func (s *scalar) isWideTime(v cell, o *Options) bool {
 	_, ok := s.read(nil, cell{trim(v.text), v.form}, dayFirst, o)
-	return ok && s.has(beyondEpoch) && !s.has(beyondMicros)
+	return ok && s.has(beyondEpoch)
 }

@@ -22,5 +22,5 @@
 //
 // Package filescan queries files in place with the same steps. There sample.go infers a Rule for each column from the first rows,
 // pieces.go divides a text for several workers, and decoder.go checks each cell against its rule and appends it to a vector.
-// parquetvector.go converts the values that need no cells.
+// guess.go says what happens if the rule was wrong. parquetvector.go converts the values that need no cells.
 package tabular

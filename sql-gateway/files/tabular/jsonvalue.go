@@ -109,6 +109,11 @@ func withoutNonFinite(value []byte) []byte {
 	return out
 }
 
+// nestsInfinity reports whether an object or array has an infinity.
+func nestsInfinity(value []byte) bool {
+	return bytes.Contains(value, []byte("Infinity")) && !json.Valid(bytes.ReplaceAll(value, []byte("NaN"), []byte("0")))
+}
+
 // eachMember calls fn with the members of a valid object or array. The key is decoded, and nil for an array.
 func eachMember(value []byte, fn func(key, member []byte) error) (err error) {
 	var nesting jsonNesting
@@ -197,9 +202,12 @@ func jsonCell(r *record, value []byte) (cell, error) {
 		}
 		return cell{text, textual}, err
 	case '{', '[':
+		if nestsInfinity(value) {
+			return documentCell(r, value), nil
+		}
 		finite := withoutNonFinite(value)
 		if !bytes.Equal(finite, value) {
-			r.warn(warnNonFinite)
+			r.warn(warnNaN)
 		}
 		var out bytes.Buffer
 		err := json.Compact(&out, finite)
@@ -211,11 +219,17 @@ func jsonCell(r *record, value []byte) (cell, error) {
 	return cell{value, numeric}, nil
 }
 
-const warnNonFinite = "NaN or an infinity within a nested value became null"
+const (
+	warnNaN      = "NaN within a nested value became null"
+	warnInfinity = "a nested value has an infinity, which only a text column keeps"
+)
 
-// documentCell returns the cell of r for valid JSON. It is text if a JSON column would change it.
+// documentCell returns the cell of r for JSON that is valid but for infinities. It is text if a JSON column would change it.
 func documentCell(r *record, value []byte) cell {
-	if fitsJSONColumn(value, 0) {
+	if nestsInfinity(value) {
+		r.warn(warnInfinity)
+		return cell{value, verbatim}
+	} else if fitsJSONColumn(value, 0) {
 		return cell{value, document}
 	}
 	r.warn("a nested value has digits, a repeated key or a depth that only a text column keeps")

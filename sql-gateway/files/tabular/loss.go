@@ -196,7 +196,7 @@ func (out *Column) timeLosses() []loss {
 		{o.Kind == 0, p.with(shifted), ": times are converted to UTC and lose their offsets, so {read}"},
 		{o.Kind == 0 && out.requested && t.name != "TIMESTAMP" && !p.has(shifted), p.with(zoned),
 			": times are stored in UTC, because " + t.name + " has no time zone"},
-		{!out.requested, p.with(beyondEpoch), " is {type} in " + o.zoneName() + ", because TIMESTAMP holds only the years 1970 to 2038"},
+		{o.Kind == 0 && !out.requested, p.with(beyondEpoch), " is {type} in UTC, because TIMESTAMP holds only the years 1970 to 2038"},
 		{t.name == "DATE", p.with(daytime), ": the times of day are dropped to fit DATE"},
 		{t.name == "TIME", p.with(hasDate), ": the dates are dropped to fit TIME"},
 		{p.most.needed > t.scale && t.name != "DATE", c.values(),

@@ -51,6 +51,27 @@ func checkCases(t *testing.T, cases map[string]lossCase) {
 	}
 }
 
+// An infinity becomes NULL only in a type that the user has named for its column.
+func TestInfinityIsRefused(t *testing.T) {
+	const text = `{"a":1.5}{"a":-Infinity}`
+	for _, o := range []Options{{}, {Existing: map[string]string{"a": "DOUBLE"}}} {
+		table, err := Survey(t.Context(), []File{inMemory(text)}, o)
+		require.NoError(t, err)
+		require.ErrorIs(t, table.Write(t.Context(), new(strings.Builder), nil), errInfinite)
+	}
+	checkCases(t, map[string]lossCase{
+		"number": {text: text, o: with(t, "type", "a=DOUBLE"), cells: "a: 1.5;NULL", warning: "such as -Infinity"},
+		"text":   {text: text, o: with(t, "type", "a=TEXT"), cells: "a: 1.5;-Infinity"},
+	})
+}
+
+func TestWeatherTables(t *testing.T) {
+	checkCases(t, map[string]lossCase{
+		"dashes": {text: "day,sun\n1,---\n2,4.5\n", cells: "day|sun: 1|NULL;2|4.5", warning: "such as ---"},
+		"units":  {text: "day,low\n,degC\n1,3.5\n2,4.5\n", cells: "day|low: 1|3.5;2|4.5", warning: "has units"},
+	})
+}
+
 // A column without values does not decide whether the first record is a header.
 func TestHeaderAboveEmptyColumns(t *testing.T) {
 	checkCases(t, map[string]lossCase{
@@ -144,10 +165,11 @@ func TestRows(t *testing.T) {
 
 func TestJSON(t *testing.T) {
 	checkCases(t, map[string]lossCase{
-		"two arrays":    {text: `[{"a":1}] [{"a":2}]`, cells: "a: 1;2"},
-		"not finite":    {text: `{"a":1.5}{"a":NaN}{"a":-Infinity}`, cells: "a: 1.5;NULL;NULL", warning: "2 values such as NaN"},
-		"nested NaN":    {text: `{"a":[NaN,"NaN"]}`, cells: `a: [null,"NaN"]`, warning: "within a nested value"},
-		"repeated keys": {text: `{"a":1,"A":2,"a":3}`, cells: "a|A_2|a_3: 1|2|3", warning: "more than once"},
+		"two arrays":      {text: `[{"a":1}] [{"a":2}]`, cells: "a: 1;2"},
+		"not finite":      {text: `{"a":1.5}{"a":NaN}`, cells: "a: 1.5;NULL", warning: "1 value such as NaN"},
+		"nested infinity": {text: `{"a":[NaN,-Infinity]}`, cells: "a: [NaN,-Infinity]", warning: "only a text column keeps"},
+		"nested NaN":      {text: `{"a":[NaN,"NaN"]}`, cells: `a: [null,"NaN"]`, warning: "within a nested value"},
+		"repeated keys":   {text: `{"a":1,"A":2,"a":3}`, cells: "a|A_2|a_3: 1|2|3", warning: "more than once"},
 		"nested digits": {
 			text: `{"a":[0.12345678901234567890123]}`, cells: "a: [0.12345678901234567890123]", warning: "only a text column keeps",
 		},

@@ -33,6 +33,8 @@ type parquetFile struct {
 	*layout
 	// leaves overrides the meaning of leaf columns, by their indexes.
 	leaves map[int]leaf
+	// julian has the leaf columns whose early days are converted from Spark's legacy calendar.
+	julian map[int]bool
 	// index, if not nil, is an additional last column.
 	index *parquet.RangeIndex
 }

@@ -110,7 +110,7 @@ func TestParquetValues(t *testing.T) {
 		"half floats": {text: parquetOf(t, `[{"h": 1.5}, {"h": -2}]`, field("h", arrow.FixedWidthTypes.Float16)), cells: "h: 1.5;-2"},
 		"not finite": {
 			text: parquetOf(t, `[{"f": "NaN"}, {"f": "-Inf"}]`, field("f", arrow.PrimitiveTypes.Float64)), cells: "f: NULL;NULL",
-			warning: "2 values such as NaN in row 1 became NULL",
+			o: with(t, "type", "f=DOUBLE"), warning: "2 values such as NaN in row 1 became NULL",
 		},
 		"before 1970": {
 			text: parquetOf(t, `[{"t": "1960-01-01T00:00:00Z"}]`, field("t", instant)), cells: "t: 1960-01-01 00:00:00",

@@ -13,42 +13,13 @@ import (
 	"github.com/scree-db/scree/internal/files/parquet"
 )
 
-// omittedMetadata lists the keys of metadata that cannot be applied, with their findings.
-var omittedMetadata = []struct{ key, finding string }{
-	{"org.apache.spark.legacyDateTime", legacyCalendar}, {"org.apache.spark.legacyINT96", legacyCalendar},
-	{"PANDAS_ATTRS", "the attrs of the pandas data frame were left out"},
-}
-
-const legacyCalendar = "Spark wrote the file in its legacy calendar, " +
-	"so dates before 1582-10-15 differ by some days from those it shows"
-
-// hasImplicitLegacyCalendar reports whether a file has times from a Spark that always wrote its legacy calendar, and no key for it:
-// before 3.0, and for INT96 before 3.1. The oldest versions write their schema but not their number.
-func hasImplicitLegacyCalendar(file *parquet.File) bool {
-	version, numbered := file.Metadata["org.apache.spark.version"]
-	_, hasSchema := file.Metadata["org.apache.spark.sql.parquet.row.metadata"]
-	before3 := hasSchema && !numbered || strings.HasPrefix(version, "1.") || strings.HasPrefix(version, "2.")
-	affected := func(n *parquet.Node) bool {
-		switch logicalType(n).(type) {
-		case *format.DateType, *format.TimestampType:
-			return before3
-		}
-		return n.Type.V == format.Int96
-	}
-	return (before3 || strings.HasPrefix(version, "3.0.")) && slices.ContainsFunc(file.Leaves, affected)
-}
-
 // readHints applies the metadata of a file to the layout's columns, and reports what it cannot apply.
 func (p *parquetFile) readHints(file *parquet.File) {
 	p.units, p.durations = make([]string, len(file.Fields)), make(map[int]time.Duration)
-	if hasImplicitLegacyCalendar(file) {
-		p.report("%s", legacyCalendar)
+	if _, ok := file.Metadata["PANDAS_ATTRS"]; ok {
+		p.report("the attrs of the pandas data frame were left out")
 	}
-	for _, m := range omittedMetadata {
-		if _, ok := file.Metadata[m.key]; ok {
-			p.report("%s", m.finding)
-		}
-	}
+	p.readCalendar(file)
 	for i, n := range file.Leaves { // to other writers, the extremes in nanoseconds are ordinary times
 		t, ok := logicalType(n).(*format.TimestampType)
 		if ok && n.Type.V == format.Int64 && strings.HasPrefix(file.CreatedBy, "DuckDB") {

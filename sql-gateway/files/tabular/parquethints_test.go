@@ -92,7 +92,10 @@ func TestParquetMetadata(t *testing.T) {
 func TestParquetInfiniteDates(t *testing.T) {
 	days := parquetOf(t, `[{"d": 2147483647}, {"d": -2147483647}, {"d": 1}]`, field("d", arrow.FixedWidthTypes.Date32))
 	checkCases(t, map[string]lossCase{
-		"dates": {text: days, cells: "d: NULL;NULL;1970-01-02", warning: "2 values such as infinity in row 1 became NULL"},
+		"dates": {
+			text: days, o: with(t, "type", "d=DATE"), cells: "d: NULL;NULL;1970-01-02",
+			warning: "2 values such as infinity in row 1 became NULL",
+		},
 	})
 	text, _ := withInfinities(leaf{}).append(nil, binary.LittleEndian.AppendUint64(nil, math.MaxInt64))
 	require.Equal(t, "infinity", string(text))

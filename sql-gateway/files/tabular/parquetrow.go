@@ -156,9 +156,14 @@ func (a *assembler) appendScalar(n *parquet.Node, v []byte, key bool) {
 		a.buf = append(base64.StdEncoding.AppendEncode(append(a.buf, '"'), a.scratch), '"')
 	case key || f == verbatim || f == dated:
 		a.buf = value.AppendJSONQuoted(a.buf, a.scratch)
+	case cell{a.scratch, f}.isInfinite(): // as Python writes it
+		if a.scratch[0] == '-' {
+			a.buf = append(a.buf, '-')
+		}
+		a.buf = append(a.buf, "Infinity"...)
 	case f == notFinite:
 		a.buf = append(a.buf, "null"...)
-		a.record.warn(warnNonFinite)
+		a.record.warn(warnNaN)
 	default:
 		a.buf = append(a.buf, a.scratch...)
 	}

@@ -1,7 +1,8 @@
 package tabular
 
 import (
-	"context"
+	"cmp"
+	"fmt"
 	"strings"
 	"time"
 
@@ -21,6 +22,7 @@ type ParquetSchema struct {
 	layout *layout
 	file   *parquet.File
 	leaves []leaf
+	julian map[int]bool // see parquetFile
 }
 
 // NewParquetSchema interprets the metadata of a file. If binaryIsText is true, so are binary strings without an annotation.
@@ -30,13 +32,28 @@ func NewParquetSchema(name string, file *parquet.File, binaryIsText bool) (*Parq
 	if err := p.describe(file); err != nil {
 		return nil, err
 	}
-	s := &ParquetSchema{Names: l.names, Index: p.index, layout: l, file: file, leaves: p.newAssembler(file).leaves}
+	s := &ParquetSchema{Names: l.names, Index: p.index, layout: l, file: file, leaves: p.newAssembler(file).leaves, julian: p.julian}
 	for i, n := range file.Leaves {
 		if binaryIsText && n.Type.V == format.ByteArray && s.leaves[i].declared == "LONGBLOB" {
 			s.leaves[i] = leaf{"", appendText}
 		}
 	}
+	for i, n := range file.Fields {
+		if !isNested(n) && hasNanoseconds(n) {
+			l.report("column %s has nanoseconds, which are truncated to microseconds unless its type is TEXT", shorten(s.Names[i]))
+		}
+	}
 	return s, nil
+}
+
+func hasNanoseconds(n *parquet.Node) bool {
+	switch t := logicalType(n).(type) {
+	case *format.TimestampType:
+		return unitOf(t.Unit) == time.Nanosecond
+	case *format.TimeType:
+		return unitOf(t.Unit) == time.Nanosecond
+	}
+	return n.Type.V == format.Int96
 }
 
 // Node returns the node of a column, or nil for Index. flat is true if parquet.Flat reads it.
@@ -48,25 +65,39 @@ func (s *ParquetSchema) Node(column int) (n *parquet.Node, flat bool) {
 	return n, !isNested(n)
 }
 
-// Type returns the SQL type of a column. If certain is false, an import decides by the values, and Sample should be asked.
-func (s *ParquetSchema) Type(column int) (_ string, certain bool) {
+// Type returns the SQL type of a column, which no value has a part in. It is empty for a column of the type of NULL.
+func (s *ParquetSchema) Type(column int) string {
+	const exactDigits = 15 // of a number in a JSON column
 	n, flat := s.Node(column)
+	if n == nil {
+		return s.layout.declared[column]
+	}
 	if !flat {
-		return s.layout.declared[column], true
+		for i := n.First; i < n.End; i++ {
+			if t := parseType(s.leaves[i].declared); t.name == "DECIMAL" && t.length > exactDigits ||
+				t.name == "" && s.file.Leaves[i].IsDecimal() {
+				return "LONGTEXT"
+			}
+		}
+		return s.layout.declared[column]
+	}
+	if srid, isShape := s.layout.geometries[s.Names[column]]; isShape {
+		return fmt.Sprintf("GEOMETRY SRID %d", srid)
 	}
 	declared := s.leaves[n.First].declared
-	_, isShape := s.layout.geometries[s.Names[column]]
 	switch t := logicalType(n).(type) {
-	case *format.TimestampType:
-		return declared, unitOf(t.Unit) > time.Nanosecond
-	case *format.TimeType:
-		return declared, unitOf(t.Unit) > time.Nanosecond
+	case *format.NullType:
+		return ""
+	case *format.DecimalType:
+		if declared == "" { // it has more digits than SQL, which most values do not use
+			return fmt.Sprintf("DECIMAL(%d,%d)", precisionMax, min(t.Scale, scaleMax))
+		}
 	}
-	if declared == "" {
-		return "LONGTEXT", !n.IsDecimal()
-	}
-	return declared, !isShape && n.Type.V != format.Int96
+	return cmp.Or(declared, "LONGTEXT")
 }
+
+// Warnings says what the values of the file lose or may not mean, as far as its metadata shows that.
+func (s *ParquetSchema) Warnings() []string { return s.layout.findings }
 
 // DurationUnit returns the unit of a column of durations, or "".
 func (s *ParquetSchema) DurationUnit(column int) string {
@@ -78,39 +109,7 @@ func (s *ParquetSchema) DurationUnit(column int) string {
 
 // HasZone reports whether a flat column has instants.
 func (s *ParquetSchema) HasZone(column int) bool {
-	declared, _ := s.Type(column)
-	return strings.HasPrefix(declared, "TIMESTAMP")
-}
-
-// Sample returns the type that an import gives a flat column whose first values are those of a cursor.
-func (s *ParquetSchema) Sample(ctx context.Context, column int, values *parquet.Column, rows int) (string, error) {
-	n, _ := s.Node(column)
-	l := &layout{file: s.layout.file, unit: "row", names: s.Names[column : column+1], geometries: s.layout.geometries}
-	l.declared = []string{s.leaves[n.First].declared}
-	sample, size := NewSample(new(Options)), 0
-	sample.Partial = true
-	err := sample.addCells(ctx, l, func() ([]cell, error) {
-		if rows--; rows < 0 || values.Done || size > sampleBytesMax {
-			return nil, nil
-		}
-		var c cell
-		if values.Definition == n.Definition {
-			c.text, c.form = s.leaves[n.First].append(nil, values.Value)
-		}
-		size += len(c.text)
-		return []cell{c}, l.file.wrap(values.Next())
-	})
-	if err != nil {
-		return "", err
-	}
-	columns, _, err := sample.Columns(ctx)
-	if err != nil {
-		return "", err
-	}
-	if out := &sample.s.Columns[0]; out.notation == text && out.sql.shape == nil {
-		return out.roomyType(), nil
-	}
-	return columns[0].Rule.Type, nil
+	return strings.HasPrefix(s.Type(column), "TIMESTAMP")
 }
 
 // ParquetCells converts the values of a column by way of cells, as an import does. It is not safe for concurrent use.

@@ -30,21 +30,35 @@ type Kernel struct {
 	Strings func(data []byte, ends []int32) bool
 }
 
-// Kernel returns the fast path from a flat column to a vector that has times with a zone in loc, or the zero Kernel.
-func (s *ParquetSchema) Kernel(column int, to *tipb.FieldType, loc *time.Location) (k Kernel) {
+// Kernel returns the fast path from a flat column to a vector that has times with a zone in loc, or the zero Kernel. narrow is
+// Rule.Narrow.
+func (s *ParquetSchema) Kernel(column int, to *tipb.FieldType, loc *time.Location, narrow bool) Kernel {
 	n, _ := s.Node(column)
+	k := s.kernel(column, n, to, loc, narrow)
+	if words := k.Words; words != nil && s.julian[n.First] {
+		reformed := uint64(dateOf(firstGregorianDay + 1)) // in any zone
+		k.Words = func(dst []uint64, v *parquet.Values) bool {
+			return words(dst, v) && !slices.ContainsFunc(dst, func(t uint64) bool { return t < reformed })
+		}
+	}
+	return k
+}
+
+func (s *ParquetSchema) kernel(column int, n *parquet.Node, to *tipb.FieldType, loc *time.Location, narrow bool) (k Kernel) {
 	declared, physical := s.leaves[n.First].declared, n.Type.V
 	from, kind := parseType(declared), vector.KindOf(to)
 	integer := physical == format.Int32 || physical == format.Int64
-	own := leafOf(n).declared
+	own, isText := leafOf(n).declared, declared == "" && physical == format.ByteArray && !n.IsDecimal()
 	if declared != own && (own != "LONGBLOB" || declared != "") || s.layout.units[column] != "" && declared != "BIGINT" {
 		return k // the metadata gives it another meaning
 	}
 	switch t := logicalType(n); {
 	case from.name == "LONGBLOB" && to.Tp == vector.TypeLongBlob && to.Charset == "binary":
 		k.Strings = func([]byte, []int32) bool { return true }
-	case declared == "" && physical == format.ByteArray && !n.IsDecimal() && to.Tp == vector.TypeLongBlob && to.Charset != "binary":
+	case isText && to.Tp == vector.TypeLongBlob && to.Charset != "binary":
 		k.Strings = areUTF8
+	case isText && to.Tp == vector.TypeVarchar:
+		k.Strings = func(data []byte, ends []int32) bool { return areShort(ends, to.Flen) && areUTF8(data, ends) }
 	case from.name == "BOOLEAN" && isIntegerField(to):
 		k.Words = func(dst []uint64, v *parquet.Values) bool {
 			for i := range dst {
@@ -64,20 +78,29 @@ func (s *ParquetSchema) Kernel(column int, to *tipb.FieldType, loc *time.Locatio
 		k.Words = dateWords
 	case from.name == "TIME" && to.Tp == vector.TypeDuration && to.Decimal == fractionMax:
 		k.Words = durationKernel(unitOf(t.(*format.TimeType).Unit))
-	case integer && to.Decimal == fractionMax && to.Tp == vector.TypeDatetime &&
-		(from.name == "DATETIME" || from.name == "TIMESTAMP" && loc == time.UTC):
+	case !integer || to.Decimal != fractionMax || to.Tp != vector.TypeDatetime && to.Tp != vector.TypeTimestamp:
+	case from.name == "TIMESTAMP" && narrow:
+		k.Words = timeKernel(unitOf(t.(*format.TimestampType).Unit), 1, math.MaxInt32+1, loc)
+	case from.name == "DATETIME" && to.Tp == vector.TypeDatetime, from.name == "TIMESTAMP" && loc == time.UTC:
 		k.Words = timeKernel(unitOf(t.(*format.TimestampType).Unit), firstDay*secondsPerDay, endDay*secondsPerDay, nil)
-	case integer && to.Decimal == fractionMax && from.name == "TIMESTAMP" && to.Tp == vector.TypeDatetime:
+	case from.name == "TIMESTAMP":
 		const margin = 2 // days, which no offset exceeds
 		k.Words = timeKernel(unitOf(t.(*format.TimestampType).Unit), (firstDay+margin)*secondsPerDay, (endDay-margin)*secondsPerDay, loc)
-	case integer && to.Decimal == fractionMax && from.name == "TIMESTAMP" && to.Tp == vector.TypeTimestamp:
-		k.Words = timeKernel(unitOf(t.(*format.TimestampType).Unit), 1, math.MaxInt32+1, loc)
 	}
 	return k
 }
 
 func isIntegerField(ft *tipb.FieldType) bool {
 	return slices.Contains([]int32{vector.TypeTiny, vector.TypeShort, vector.TypeInt24, vector.TypeLong, vector.TypeLongLong}, ft.Tp)
+}
+
+func areShort(ends []int32, most int32) bool {
+	for i := range ends[1:] {
+		if ends[i+1]-ends[i] > most {
+			return false
+		}
+	}
+	return true
 }
 
 func areUTF8(data []byte, ends []int32) bool {
@@ -226,14 +249,14 @@ func dateWords(dst []uint64, v *parquet.Values) bool {
 	return true
 }
 
-// toMicros converts numbers of a unit that are whole microseconds, from one second to before another.
+// toMicros converts numbers of a unit, from one second to before another. It drops the digits of nanoseconds.
 func toMicros(words []uint64, unit time.Duration, first, end int64) bool {
 	for i := 0; unit != time.Microsecond && i < len(words); i++ {
 		switch n := int64(words[i]); {
 		case unit == time.Millisecond && n >= first*1e3 && n < end*1e3:
 			words[i] = uint64(n * 1e3)
-		case unit == time.Nanosecond && n%1e3 == 0:
-			words[i] = uint64(n / 1e3)
+		case unit == time.Nanosecond && n > -math.MaxInt64 && n < math.MaxInt64: // the extremes may be infinities
+			words[i] = uint64(n/1e3 + n%1e3>>63)
 		default:
 			return false
 		}

@@ -14,6 +14,8 @@ import (
 type Rows struct {
 	// BadRows counts the rows of the piece that are left out because of Options.SkipBadRows.
 	BadRows int64
+	// Guess is true if the sources are those of a sample that lacks some rows.
+	Guess bool
 
 	required []requirement
 	skips    bool
@@ -167,7 +169,7 @@ func (r *Rows) nextRow() (row *record, err error) {
 	} else if err == nil {
 		err = r.check(row)
 	}
-	if err != nil && r.skips {
+	if err != nil && r.skips && !errors.As(err, new(*GuessError)) {
 		r.BadRows++
 		return nil, nil
 	}
@@ -213,8 +215,12 @@ func (r *Rows) strayError(row *record, i int) error {
 	if l.keyed {
 		what = fmt.Sprintf("the key %q", shorten(l.names[i]))
 	}
-	return fmt.Errorf("%s: %s: %s has no value in the sample, so no column takes it; %s samples all rows, %s names the columns",
+	err := fmt.Errorf("%s: %s: %s has no value in the sample, so no column takes it; %s samples all rows, %s names the columns",
 		l.file.Name, l.position(row), what, l.options.spell("sample", "-1"), l.options.spell("columns", ""))
+	if r.Guess {
+		return &GuessError{error: err}
+	}
+	return err
 }
 
 func (r *Rows) nextObject() (*record, error) {

@@ -47,7 +47,7 @@ func (t *Table) printLoss(c *column, k notation) string {
 		{values+c.cells.with(missing).n+c.cells.with(emptyString).n < int(t.Rows), c.cells.with(emptyString),
 			"it has both NULL and empty strings, first in {at}"},
 		{p.has(huge) || p.most.digits+p.most.scale > precisionMax, p.with(beyondDouble), "no numeric type holds all of its digits"},
-		{true, p.with(beyondMicros), "{example} is more precise than a microsecond"},
+		{t.options.Kind == 0, p.with(beyondMicros), "{example} is more precise than a microsecond"},
 		{p.with(zoned).n < values, p.with(zoned), "only some of its values have a time zone"},
 		{true, p.with(leadingZeros), "{example} would lose its leading zeros"},
 		{!p.has(negative) && p.most.unit == "" && (!p.has(fractional|scientific) || label && p.most.scale > 3), p.with(plusSign),

@@ -48,13 +48,18 @@ type Rule struct {
 	Type string
 	// Given is true if the user has chosen the type. Values are then rounded to it, as in an import.
 	Given bool
+	// Guess is true if the type is that of a sample that lacks some rows. Narrow is true if Narrowed has limited it.
+	Guess, Narrow bool
+	// Open has the notations that the sample of a text column has not ruled out. Traits is then 0 if it had no values.
+	Open uint16
 	// Declared is true for a column of a format that has types. Of the fields below, it has only the Unit of durations.
 	Declared bool
-	// Notation, Traits, Unit and Marks describe the cells of the sample.
-	Notation uint8
-	Traits   uint64
-	Unit     string
-	Marks    []string
+	// The other fields describe the cells of the sample. PaddedScale is the largest scale of those that end with a zero.
+	Notation           uint8
+	Scale, PaddedScale int
+	Traits             uint64
+	Unit               string
+	Marks              []string
 }
 
 // SampledColumn is a column of a Sample.
@@ -100,6 +105,7 @@ func (s *Sample) Add(ctx context.Context, t *Text, rows int) error {
 	l := t.layout
 	all, n, size := l.scan, 0, 0
 	l.scan = func(ctx context.Context, read func(int), fn func(*record) error) error {
+		n, size = 0, 0 // the styles of given types take a scan of their own
 		return unlessEnough(all(ctx, read, func(r *record) error {
 			if rows > 0 && (n-l.skip >= rows || size > sampleBytesMax) {
 				s.Partial = true
@@ -182,9 +188,12 @@ func (s *Sample) Columns(ctx context.Context) (columns []SampledColumn, findings
 		c, p := out.values, &out.values.profiles[out.notation]
 		own := SampledColumn{Name: out.Name, Source: c.spellings[0], InFirst: c.files[0].layout == t.parts[0], Rule: Rule{
 			Type: out.Type, Given: out.requested, Notation: uint8(out.notation), Traits: uint64(p.traits), Unit: p.most.unit, Marks: c.marks,
+			Scale: p.most.scale, PaddedScale: p.paddedScale,
 		}}
 		if s.Partial && !out.requested && c.declared == "" {
-			own.Rule.Type = out.roomyType()
+			if own.Rule.Type, own.Rule.Guess = out.roomyType(), true; out.notation == text && !o.AllText {
+				own.Rule.leaveOpen(c)
+			}
 		}
 		if counts := s.cells[c]; counts != nil {
 			if own.Width = counts.bytes / counts.cells; len(counts.distinct) <= counts.cells/8 || int64(counts.cells) >= t.Rows {
@@ -243,13 +252,17 @@ func RuleOfTexts(ctx context.Context, name string, texts []string, given string)
 	if err != nil {
 		return Rule{}, err
 	}
-	// A directory names a group of rows, so only a plain number or date loses its spelling.
-	// Among those, NULL is no value: DuckDB 1 writes it so.
 	r := columns[0].Rule
+	if r.Guess, r.Open = false, 0; notation(r.Notation) == text { // the sample has all texts, and is partial only to leave room
+		r.Traits = 0
+	}
+	// A directory names a group of rows, so only a plain number or date loses its spelling. Among those, DuckDB 1 writes NULL.
 	if marked := slices.ContainsFunc(r.Marks, func(mark string) bool { return mark != "NULL" }); given != "" ||
 		!marked && !traits(r.Traits).has(notSQL|scientific) {
 		if r.Type == "LONGTEXT" && given == "" {
 			r.Type = NameType
+		} else if traits(r.Traits).has(zoned) && given == "" {
+			r.Type = strings.Replace(r.Type, "DATETIME", "TIMESTAMP", 1)
 		}
 		return r, nil
 	}

@@ -14,6 +14,7 @@ const (
 	emptyString                     // empty, and the file distinguishes that from NULL
 	missing                         // n/a, NaN
 	nonFinite                       // NaN or an infinity in a typed format
+	infinite                        // an infinity
 	nullInJSON                      // a JSON column stores NULL for it
 	inexactJSON                     // a JSON column loses digits or a repeated key
 	padding                         // surrounding spaces that are not part of the value

@@ -19,6 +19,11 @@ const null = `\N`
 // NULL. The values are in the order of t.Columns. read, if not nil, is called with the number of file bytes read since its last
 // call.
 func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error {
+	for i := range t.Columns {
+		if err := t.Columns[i].checkFinite(); err != nil {
+			return err
+		}
+	}
 	out := bufio.NewWriterSize(w, 1<<16)
 	var line []byte
 	first := true
@@ -38,6 +43,17 @@ func (t *Table) Write(ctx context.Context, w io.Writer, read func(n int)) error 
 		return err
 	}
 	return out.Flush()
+}
+
+// checkFinite returns an error if an infinity would become NULL, unless the user has chosen the type of this column.
+func (out *Column) checkFinite() error {
+	first, o, remedy := out.values.cells.with(infinite), out.options, "a text column keeps it"
+	if first.n == 0 || out.notation == text || out.chosen != "" {
+		return nil
+	} else if o.Target == nil {
+		remedy += ", and " + o.spell("type", out.Name+"="+out.Type) + " stores NULL"
+	}
+	return out.values.errorAt(first, "%s: %w; %s", first.example(), errInfinite, remedy)
 }
 
 // Head returns the first rows, at most the given number, as they will be loaded. A nil value is NULL.

@@ -12,6 +12,8 @@ type FileSet struct {
 	Remote bool
 	// HasCredentials is set if a URL has keys of its own.
 	HasCredentials bool
+	// Collation, if not 0, is that of the text instead of the connection's.
+	Collation int32
 	// Statistics has estimates. A column may lack a histogram.
 	Statistics *statistics.Table
 	// Widths estimates the bytes of a value of each column in memory.

@@ -106,7 +106,7 @@ func (b *builder) scanOfFiles(t *schema.Table, ts *ast.TableSource, sc *scope) (
 	for i, c := range t.Columns {
 		isText := schema.HasCollation(c.Type) && c.Type.Charset == schema.DefaultCharset
 		if isText && text.Charset == schema.DefaultCharset {
-			c.Type.Collate = text.Collate
+			c.Type.Collate = cmp.Or(t.Files.Collation, text.Collate)
 		}
 		if i < len(ts.ColumnNames) && !c.Invisible && !c.Hidden {
 			c.Name = ts.ColumnNames[i].O

@@ -1,0 +1,90 @@
+package tabular
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"unicode/utf8"
+
+	vector "github.com/scree-db/scree/codec/column"
+)
+
+// A query may begin with types that are guesses. No guess decides a value, or whether a row is read: each cell that would have
+// led to another type ends the scan with a GuessError, and the statement runs again with a better type.
+
+// GuessError reports that a guess was wrong. Its message is for a statement that cannot run again.
+type GuessError struct {
+	error
+	// Narrow names the column if its Rule was Narrow. If it is empty, the sample must have all rows.
+	Narrow string
+}
+
+// Unwrap returns the cause.
+func (e *GuessError) Unwrap() error { return e.error }
+
+// Narrowed returns the rule for a column that becomes one of a table: text that an index can hold, and, if instants is true,
+// instants that a stored TIMESTAMP holds. If that has failed, it returns the rule that holds all values in a table.
+func (r Rule) Narrowed(instants, failed bool) Rule {
+	switch fraction, isInstant := strings.CutPrefix(r.Type, "TIMESTAMP"); {
+	case r.Given:
+	case isInstant && instants && failed:
+		r.Type = "DATETIME" + fraction
+	case isInstant && instants:
+		r.Narrow = true
+	case (r.Type == "LONGTEXT" || r.Type == NameType) && !failed:
+		r.Type, r.Narrow = "VARCHAR(255)", true
+	}
+	return r
+}
+
+// proofs has the traits by which a cell shows that its column has quantities, and not labels; see printLoss.
+const proofs = quantity | negative | fractional | scientific | unevenGroups
+
+// leaveOpen records the notations that later cells may prove for a column that is text in the sample.
+func (r *Rule) leaveOpen(c *column) {
+	open := c.possible & c.inferable
+	if !c.cells.has(hasValue) {
+		r.Open = uint16(open)
+	} else if p := &c.profiles[min(open.first(), text)]; open != 0 && !p.has(leadingZeros) {
+		r.Open, r.Traits = 1<<open.first(), uint64(p.traits|dependent) // not 0, which stands for no values
+	}
+}
+
+// mayBeLabels reports whether the decimals of a sample become text if their trailing zeros turn out uneven, as in 3.9 and 3.10.
+func (r *Rule) mayBeLabels() bool {
+	return r.Guess && r.Scale > 1 && numbers.has(notation(r.Notation)) && !traits(r.Traits).has(quantity)
+}
+
+// respells reports whether a decimal with a scale, which may end with a zero, is uneven beside those of the sample.
+func (r *Rule) respells(scale int, padded bool) bool {
+	return scale > 0 && scale < r.PaddedScale || padded && scale > r.PaddedScale
+}
+
+// quickLabel is quickNumber for a rule that mayBeLabels.
+func (d *Decoder) quickLabel(b *vector.Builder, v cell) bool {
+	_, fraction, _ := bytes.Cut(v.text, []byte("."))
+	return !d.rule.respells(len(fraction), bytes.HasSuffix(fraction, []byte("0"))) && d.quickNumber(b, v)
+}
+
+var errTooLong = errors.New("the text is too long")
+
+// checkText returns an error if a cell of a text column does not fit, or may show that the column is no text.
+func (d *Decoder) checkText(v cell) error {
+	r, value := &d.rule, trim(v.text)
+	if length := d.out.sql.length; !r.Given && length > 0 && utf8.RuneCount(v.text) > length { // also by spaces, which SQL drops
+		return errTooLong
+	} else if r.Open == 0 || len(value) == 0 {
+		return nil
+	} else if r.Traits == 0 && (v.form == notFinite || isMissing(value)) {
+		return errMisfit
+	}
+	for k := range (notations(r.Open) & inferableFrom[v.form]).all {
+		var s scalar
+		var ok bool
+		d.literal, ok = s.read(d.literal[:0], cell{value, v.form}, k, d.out.options)
+		if ok && (r.Traits == 0 || (s.traits &^ traits(r.Traits)).has(proofs)) {
+			return errMisfit
+		}
+	}
+	return nil
+}
