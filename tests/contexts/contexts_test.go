@@ -355,5 +355,5 @@ func overFlight(t *trial) bool {
 			return false
 		}
 	}
-	return !strings.HasPrefix(t.query, "CALL ") && !t.session.flightDiffers && !dependsOnStatistics(t.query)
+	return !strings.HasPrefix(t.query, "CALL ") && !t.session.flightDiffers
 }

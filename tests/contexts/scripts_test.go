@@ -128,18 +128,9 @@ func (s *session) warned() bool {
 	return s.column("SELECT @@warning_count")[0] != "0" && strings.Contains(s.column("SELECT @@sql_mode")[0], "STRICT")
 }
 
-// dependsOnStatistics reports whether a query has ranks of a natural-language search. As in InnoDB, they use the estimated number
-// of rows, which other gateways learn a few seconds later.
-func dependsOnStatistics(query string) bool {
-	return strings.Contains(query, "AGAINST") && !strings.Contains(query, "BOOLEAN MODE")
-}
-
 // perturbTables empties the tables that a query names, except those whose rows cannot be deleted and inserted again unchanged.
 func (s *session) perturbTables(query string) (p perturbation) {
 	if slices.ContainsFunc(s.history, words("WITHOUT VALIDATION").MatchString) { // a row may be in the wrong partition
-		return p
-	}
-	if dependsOnStatistics(query) {
 		return p
 	}
 	for _, name := range s.column(`SELECT table_name FROM information_schema.tables WHERE table_schema = DATABASE()

@@ -19,7 +19,7 @@ import (
 
 // matchAgainst builds MATCH ... AGAINST as a value: the relevance of the row, or 0 if it does not match.
 func (c *clause) matchAgainst(n *ast.MatchAgainst) (*scalar.Expr, error) {
-	rank, err := c.rank(n)
+	rank, err := c.rank(n, usesValue)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,11 @@ func (c *clause) matchAgainst(n *ast.MatchAgainst) (*scalar.Expr, error) {
 func (c *clause) matchConjunct(node ast.ExprNode) (cond *scalar.Expr, ok bool, err error) {
 	node = astutil.Unparen(node)
 	if m, isMatch := node.(*ast.MatchAgainst); isMatch {
-		rank, err := c.rank(m)
+		use := usesMatch
+		if c.query != nil && c.query.outermost && c.query.s.OrderBy == nil {
+			use = usesOrder
+		}
+		rank, err := c.rank(m, use)
 		if err != nil {
 			return nil, false, err
 		}
@@ -60,7 +64,11 @@ func (c *clause) matchConjunct(node ast.ExprNode) (cond *scalar.Expr, ok bool, e
 	if bound.IsNull() || bound.Value().Float64() < 0 || bound.Value().Float64() == 0 && cmp.Op == opcode.GE {
 		return nil, false, nil
 	}
-	rank, err := c.rank(m)
+	use := usesValue
+	if bound.Value().Float64() == 0 {
+		use = usesSign
+	}
+	rank, err := c.rank(m, use)
 	if err != nil {
 		return nil, false, err
 	}
@@ -68,25 +76,35 @@ func (c *clause) matchConjunct(node ast.ExprNode) (cond *scalar.Expr, ok bool, e
 	return cond, true, err
 }
 
+// rankUse says how much of a relevance an expression needs.
+type rankUse uint8
+
+const (
+	usesMatch rankUse = iota // whether the row matches
+	usesSign
+	usesOrder
+	usesValue
+)
+
 // rank builds the relevance of a row, which is NULL if the row contains none of the terms. Identical searches in one query block
-// share the expression.
-func (c *clause) rank(n *ast.MatchAgainst) (*scalar.Expr, error) {
+// share their subqueries.
+func (c *clause) rank(n *ast.MatchAgainst, use rankUse) (*scalar.Expr, error) {
 	s, err := c.search(n)
 	if err != nil {
 		return nil, err
 	}
 	if c.query == nil || c.group != nil {
-		return s.build()
+		return s.build(use)
 	}
-	if rank := c.query.ranks[s.id]; rank != nil {
-		return rank, nil
+	if known := c.query.searches[s.id]; known != nil {
+		known.clause = c
+		return known.build(use)
 	}
-	rank, err := s.build()
-	if c.query.ranks == nil {
-		c.query.ranks = make(map[searchID]*scalar.Expr)
+	if c.query.searches == nil {
+		c.query.searches = make(map[searchID]*search)
 	}
-	c.query.ranks[s.id] = rank
-	return rank, err
+	c.query.searches[s.id] = s
+	return s.build(use)
 }
 
 // searchID identifies a search within a query block.
@@ -112,10 +130,14 @@ type search struct {
 	terms   []fulltext.Term
 	hits    []*scalar.Expr // for each term, its frequency in the row; all NULL if the row has no term
 	weights []*scalar.Expr // for each term, its weight; rarer terms weigh more
+	// tableRows is the number of rows in the table, or nil until a weight needs it.
+	tableRows *scalar.Expr
+	// ranks has the relevance with and without the true weights, once it is built; see needsWeights.
+	ranks map[bool]*scalar.Expr
 }
 
 func (c *clause) search(n *ast.MatchAgainst) (*search, error) {
-	s := &search{clause: c}
+	s := &search{clause: c, ranks: map[bool]*scalar.Expr{}}
 	var offsets []int
 	for _, name := range n.ColumnNames {
 		src, off, err := c.tableColumn(name)

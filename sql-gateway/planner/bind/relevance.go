@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"math"
 	"slices"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
@@ -13,9 +14,31 @@ import (
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
 
-// build returns the TF-IDF relevance of a row, computed from the postings of all terms.
-func (s *search) build() (*scalar.Expr, error) {
+// build returns the relevance of a row, or a number that is as good for the use.
+func (s *search) build(use rankUse) (rank *scalar.Expr, err error) {
 	s.collectTerms(s.query)
+	weighted := s.needsWeights(use) || s.ranks[true] != nil
+	if s.ranks[weighted] == nil {
+		s.ranks[weighted], err = s.relevance(weighted)
+	}
+	return s.ranks[weighted], err
+}
+
+// needsWeights reports whether the use depends on the weights of the terms, for which all rows of the table are counted.
+func (s *search) needsWeights(use rankUse) bool {
+	return use == usesValue || s.expands || use == usesOrder && len(s.terms) > 1 || use != usesMatch && hasBonus(s.query)
+}
+
+// hasBonus reports whether an operand adds a constant to the rank, or subtracts one.
+func hasBonus(q fulltext.Query) bool {
+	return q.Role == fulltext.Raised || q.Role == fulltext.Lowered || slices.ContainsFunc(q.Group, hasBonus)
+}
+
+// anyWeight stands for a weight that does not matter. Like a true one, it is positive, and no multiple of it cancels a bonus.
+const anyWeight = math.Pi
+
+// relevance returns the TF-IDF relevance of a row, computed from the postings of all terms.
+func (s *search) relevance(weighted bool) (*scalar.Expr, error) {
 	if len(s.terms) == 0 {
 		return scalar.Const(datum.Datum{}, scalar.RealType()), nil
 	}
@@ -25,15 +48,17 @@ func (s *search) build() (*scalar.Expr, error) {
 	if s.expands {
 		return s.expand()
 	}
-	if err := s.countHits(); err != nil {
-		return nil, err
-	}
-	for _, t := range s.terms {
-		w, err := s.weight(t)
-		if err != nil {
+	if s.hits == nil {
+		if err := s.countHits(); err != nil {
 			return nil, err
 		}
-		s.weights = append(s.weights, w)
+	}
+	s.weights = slices.Repeat([]*scalar.Expr{realConst(anyWeight)}, len(s.terms))
+	for i := 0; weighted && i < len(s.terms); i++ {
+		var err error
+		if s.weights[i], err = s.weight(s.terms[i]); err != nil {
+			return nil, err
+		}
 	}
 	rank, found, err := s.group(s.query.Group)
 	if err != nil || s.onlyWords() {
@@ -124,32 +149,41 @@ func (s *search) matchesTerm(word *scalar.Column, t fulltext.Term) (*scalar.Expr
 }
 
 // weight builds the square of a term's inverse document frequency. As in InnoDB, the IDF is log10(rows in the table / rows with the
-// term). An uncorrelated subquery counts the rows with the term before the query runs.
+// term). Uncorrelated subqueries count both in the statement's snapshot, before the query runs.
 func (s *search) weight(t fulltext.Term) (*scalar.Expr, error) {
 	all := s.postings()
 	is, err := s.matchesTerm(all.word, t)
 	if err != nil {
 		return nil, err
 	}
-	termRows := logical.NewSelect(all.Scan, []*scalar.Expr{is})
-	g := &grouping{b: s.b, agg: &logical.Aggregate{Child: termRows}, funcs: map[string]*logical.AggFunc{}}
+	with, err := s.countRows(logical.NewSelect(all.Scan, []*scalar.Expr{is}))
+	if err != nil {
+		return nil, err
+	}
+	return s.squaredIDF(with)
+}
+
+// countRows builds an uncorrelated subquery that counts the rows of a plan.
+func (s *search) countRows(rows logical.Node) (*scalar.Expr, error) {
+	g := &grouping{b: s.b, agg: &logical.Aggregate{Child: rows}, funcs: map[string]*logical.AggFunc{}}
 	one := []*scalar.Expr{scalar.WithNotNull(scalar.IntConst(1))}
 	count, err := g.add(&logical.AggFunc{Tp: tipb.ExprType_Count, Name: ast.AggFuncCount, Args: one})
 	if err != nil {
 		return nil, err
 	}
 	p := s.b.newProject(g.agg, []*scalar.Expr{count})
-	with, err := s.scalar(&rel{node: p, cols: p.Out})
+	out, err := s.scalar(&rel{node: p, cols: p.Out})
 	if err != nil {
 		return nil, err
 	}
-	return s.squaredIDF(with[0])
+	return out[0], nil
 }
 
-func (s *search) squaredIDF(rowsWithTerm *scalar.Expr) (*scalar.Expr, error) {
-	all := 1.0
-	if st, ok := s.b.ctx.Schema.Stats(s.src.table.ID); ok {
-		all = max(float64(st.Rows), 1)
+func (s *search) squaredIDF(rowsWithTerm *scalar.Expr) (_ *scalar.Expr, err error) {
+	if s.tableRows == nil {
+		if s.tableRows, err = s.countRows(s.b.newScan(s.src.table, s.src.alias)); err != nil {
+			return nil, err
+		}
 	}
 	// A word that is in every row gets a tiny but positive weight, so that its rows still match.
 	const minRatio = 1.0001
@@ -157,7 +191,7 @@ func (s *search) squaredIDF(rowsWithTerm *scalar.Expr) (*scalar.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	ratio, err := s.b.Arithmetic(opcode.Div, realConst(all), divisor)
+	ratio, err := s.b.Arithmetic(opcode.Div, s.tableRows, divisor)
 	if err != nil {
 		return nil, err
 	}

@@ -103,8 +103,8 @@ type selectBuilder struct {
 	order []logical.OrderItem
 	// window has the window functions met so far; they stand above HAVING.
 	window *windowing
-	// ranks are those of MATCH ... AGAINST. relevance is the one of WHERE that orders the rows if nothing else does.
-	ranks     map[searchID]*scalar.Expr
+	// searches are those of MATCH ... AGAINST. relevance is the one of WHERE that orders the rows if nothing else does.
+	searches  map[searchID]*search
 	relevance *scalar.Expr
 	// outermost: this is the statement's query itself, or all of it that is not parentheses.
 	outermost bool
