@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
+
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/connections"
@@ -55,7 +57,8 @@ type measurement struct {
 	frame *frame
 }
 
-// start adds a statement to the process list and begins to measure it. As in MySQL, max_execution_time applies only to queries.
+// start adds a statement to the process list and begins to measure it. As in MySQL, max_execution_time applies only to queries,
+// which includes their EXPLAIN.
 func (s *Session) start(ctx context.Context, st *statement) (context.Context, *measurement) {
 	s.beginDiagnostics(st.keepsWarnings())
 	s.gw.queries.Add(1)
@@ -63,7 +66,7 @@ func (s *Session) start(ctx context.Context, st *statement) (context.Context, *m
 	m := newMeasurement()
 	m.startTS = s.txn.StartTS()
 	var limit time.Duration
-	if isQuery(st.node) {
+	if explain, ok := st.node.(*ast.ExplainStmt); isQuery(st.node) || ok && isQuery(explain.Stmt) {
 		limit = s.timeLimit()
 	}
 	if m.outline = s.pinnedOutline(st); !s.quiet {
