@@ -13,6 +13,7 @@ import (
 	"context"
 	"database/sql"
 	"flag"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -24,6 +25,7 @@ import (
 	_ "github.com/go-sql-driver/mysql"
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/tests/lib/sqlscript"
 	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
@@ -101,5 +103,7 @@ func TestMain(m *testing.M) {
 	}
 	time.Local = zone
 	debug.SetGCPercent(300) // the heap is small, and the default spends a sixth of the CPU time on collections
+	// As in a server, timeouts stretch while the process lacks CPU time. Beside the tests of processes it gets a twentieth of a core.
+	go overload.Monitor(context.Background(), slog.New(slog.DiscardHandler))
 	os.Exit(m.Run())
 }
