@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 )
 
-// WriteFile replaces a file. After a crash it has either the old or the new contents.
+// WriteFile replaces a file with one that only its owner can read. After a crash it has either the old or the new contents.
 func WriteFile(path string, data []byte) error {
 	tmp := path + ".tmp"
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}

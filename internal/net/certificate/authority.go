@@ -29,6 +29,12 @@ const (
 	authorityKey  = "ca-key.pem"
 )
 
+// HasAuthority reports whether dir has the key of a CA.
+func HasAuthority(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, authorityKey))
+	return !errors.Is(err, os.ErrNotExist)
+}
+
 // OpenAuthority loads the CA in dir. If dir has no CA certificate, it creates a CA that expires after validity, and made is true.
 func OpenAuthority(dir string, validity time.Duration, now time.Time) (a *Authority, made bool, err error) {
 	certPath, keyPath := filepath.Join(dir, authorityCert), filepath.Join(dir, authorityKey)
@@ -76,8 +82,18 @@ func makeAuthority(dir string, validity time.Duration, now time.Time) (*Authorit
 // valid for servers at hosts and for clients. The key file is created by CreateSecret. Existing files are not overwritten.
 func (a *Authority) Make(dir, name string, hosts []string, validity time.Duration, now time.Time) (cert, key string, err error) {
 	t := template(name, validity, now)
-	t.KeyUsage = x509.KeyUsageDigitalSignature
-	t.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
+	setUsage(t, hosts)
+	cert, key = filepath.Join(dir, name+".pem"), filepath.Join(dir, name+"-key.pem")
+	_, _, err = a.sign(t, cert, key)
+	return cert, key, err
+}
+
+// setUsage makes t valid for clients, and for servers at hosts if there are any.
+func setUsage(t *x509.Certificate, hosts []string) {
+	t.KeyUsage, t.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
+	if len(hosts) > 0 {
+		t.ExtKeyUsage = append(t.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
+	}
 	for _, h := range hosts {
 		if ip := net.ParseIP(h); ip != nil {
 			t.IPAddresses = append(t.IPAddresses, ip)
@@ -85,9 +101,6 @@ func (a *Authority) Make(dir, name string, hosts []string, validity time.Duratio
 			t.DNSNames = append(t.DNSNames, h)
 		}
 	}
-	cert, key = filepath.Join(dir, name+".pem"), filepath.Join(dir, name+"-key.pem")
-	_, _, err = a.sign(t, cert, key)
-	return cert, key, err
 }
 
 func template(name string, validity time.Duration, now time.Time) *x509.Certificate {

@@ -15,7 +15,10 @@ import (
 
 // Mutual is the mutual TLS configuration of connections between the processes of a cluster: both sides present a certificate signed
 // by the cluster's CA. A nil *Mutual means plaintext. It is safe for concurrent use.
-type Mutual struct{ source *Source }
+type Mutual struct {
+	source            *Source
+	authorities, pair []byte // see PEM
+}
 
 // OpenMutual loads the CA certificate, the certificate and the key, all of which are required. It returns nil if none is set.
 func OpenMutual(files Files, log *slog.Logger) (*Mutual, error) {
@@ -29,7 +32,7 @@ func OpenMutual(files Files, log *slog.Logger) (*Mutual, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Mutual{s}, nil
+	return &Mutual{source: s}, nil
 }
 
 // Files returns the paths that the certificates are loaded from.
@@ -38,6 +41,14 @@ func (m *Mutual) Files() Files {
 		return Files{}
 	}
 	return m.source.files
+}
+
+// PEM returns the CA certificates, and the certificate with its key, if they are in memory instead of in Files.
+func (m *Mutual) PEM() (authorities, pair []byte) {
+	if m == nil {
+		return nil, nil
+	}
+	return m.authorities, m.pair
 }
 
 // Name returns the common name of this process's certificate.
@@ -83,8 +94,13 @@ func (m *Mutual) Scheme() string {
 	return "https"
 }
 
-// Server returns the configuration of HTTP servers, or nil for plaintext.
-func (m *Mutual) Server() *tls.Config {
+// Server returns the configuration of servers that require a certificate, or nil for plaintext.
+func (m *Mutual) Server() *tls.Config { return m.server(tls.RequireAndVerifyClientCert) }
+
+// PublicServer is Server for a port with public routes. It admits clients without a certificate, so all else needs a guard.
+func (m *Mutual) PublicServer() *tls.Config { return m.server(tls.VerifyClientCertIfGiven) }
+
+func (m *Mutual) server(clients tls.ClientAuthType) *tls.Config {
 	if m == nil {
 		return nil
 	}
@@ -92,7 +108,10 @@ func (m *Mutual) Server() *tls.Config {
 		MinVersion: tls.VersionTLS12,
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 			cfg := m.source.latest().Clone()
-			cfg.ClientAuth = tls.RequireAndVerifyClientCert
+			cfg.ClientAuth = clients
+			if cfg.GetCertificate != nil { // or it would be asked only for host names
+				cfg.Certificates = nil
+			}
 			cfg.NextProtos = []string{"h2", "http/1.1"}
 			return cfg, nil
 		},

@@ -11,6 +11,9 @@ import (
 	"time"
 )
 
+// A certificate with these dates is valid by any clock.
+var alwaysFrom, alwaysUntil = time.Unix(0, 0), time.Date(2200, time.January, 1, 0, 0, 0, 0, time.UTC)
+
 // SelfSigned returns a server configuration with a new key, which exists only in memory. It encrypts, but proves no identity.
 //
 // Some clients check the dates of a certificate although they verify nothing else. These are therefore valid by any clock.
@@ -21,7 +24,7 @@ func SelfSigned() (*tls.Config, error) {
 	}
 	t := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "Scree auto-generated certificate"},
-		NotBefore: time.Unix(0, 0), NotAfter: time.Date(2200, time.January, 1, 0, 0, 0, 0, time.UTC),
+		NotBefore: alwaysFrom, NotAfter: alwaysUntil,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
 	der, err := x509.CreateCertificate(rand.Reader, t, t, key.Public(), key)

@@ -1,5 +1,5 @@
-// Package certificate loads TLS certificates and reloads them when their files change. It also creates a certificate authority (CA)
-// and certificates for a new cluster.
+// Package certificate loads TLS certificates, or derives them from a cluster's secret, and follows changes of their files. It also
+// creates a certificate authority (CA) and certificates.
 package certificate
 
 import (
@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"sync"
 	"time"
 )
@@ -21,17 +22,22 @@ type Files struct{ CA, Cert, Key string }
 // Source provides each new connection with the certificate that is currently in the files. It is safe for concurrent use: mu guards
 // the fields below it. A reload replaces current and never modifies it, so callers use it without the lock.
 type Source struct {
-	files Files
-	log   *slog.Logger
-	now   func() time.Time
+	files   Files
+	watched []string // the files that load reads
+	load    loader
+	log     *slog.Logger
+	now     func() time.Time
 
 	mu          sync.Mutex
 	lastCheck   time.Time // when the files were last checked
-	stamps      [3]fileStamp
+	stamps      []fileStamp
 	current     *tls.Config
 	expiry      time.Time // when the certificate or the last CA certificate expires, whichever is earlier
 	lastWarning time.Time // when the last expiry warning was logged
 }
+
+// loader returns a server configuration and the time at which it expires.
+type loader func() (*tls.Config, time.Time, error)
 
 // fileStamp detects that a file has been modified or replaced.
 type fileStamp struct {
@@ -44,13 +50,17 @@ const checkInterval = time.Second
 
 // Open loads the files.
 func Open(files Files, log *slog.Logger) (*Source, error) {
-	s := &Source{files: files, log: log, now: time.Now}
+	return newSource(files, []string{files.CA, files.Cert, files.Key}, files.load, log)
+}
+
+func newSource(files Files, watched []string, load loader, log *slog.Logger) (*Source, error) {
+	s := &Source{files: files, watched: watched, load: load, log: log, now: time.Now}
 	stamps, err := s.stat()
 	if err != nil {
 		return nil, err
 	}
 	s.stamps, s.lastCheck = stamps, s.now()
-	if s.current, s.expiry, err = files.load(); err != nil {
+	if s.current, s.expiry, err = load(); err != nil {
 		return nil, err
 	}
 	s.warnOfExpiry(s.lastCheck)
@@ -96,13 +106,13 @@ func (s *Source) latest() *tls.Config {
 	s.lastCheck = now
 	defer s.warnOfExpiry(now)
 	stamps, err := s.stat()
-	if err == nil && stamps == s.stamps {
+	if err == nil && slices.Equal(stamps, s.stamps) {
 		return s.current
 	}
 	var next *tls.Config
 	var expiry time.Time
 	if err == nil {
-		next, expiry, err = s.files.load()
+		next, expiry, err = s.load()
 	}
 	if err != nil {
 		s.log.Warn("cannot reload certificates; keeping the previous ones", "err", err)
@@ -113,8 +123,8 @@ func (s *Source) latest() *tls.Config {
 	return next
 }
 
-func (s *Source) stat() (stamps [3]fileStamp, err error) {
-	for i, path := range []string{s.files.CA, s.files.Cert, s.files.Key} {
+func (s *Source) stat() (stamps []fileStamp, err error) {
+	for _, path := range s.watched {
 		if path == "" {
 			continue
 		}
@@ -122,7 +132,7 @@ func (s *Source) stat() (stamps [3]fileStamp, err error) {
 		if err != nil {
 			return stamps, err
 		}
-		stamps[i] = fileStamp{info.ModTime(), info.Size()}
+		stamps = append(stamps, fileStamp{info.ModTime(), info.Size()})
 	}
 	return stamps, nil
 }

@@ -52,6 +52,8 @@ func (c *Client) open(ctx context.Context, addrs []string) (*library, error) {
 	}
 	dial = slices.Clip(dial)
 	files := pd.SecurityOption{CAPath: c.tls.Files().CA, CertPath: c.tls.Files().Cert, KeyPath: c.tls.Files().Key}
+	files.SSLCABytes, files.SSLCertBytes = c.tls.PEM()
+	files.SSLKEYBytes = files.SSLCertBytes
 	var err error
 	l.Client, err = pd.NewClientWithContext(clientCtx, caller.Component("scree"), addrs, files,
 		opt.WithGRPCDialOptions(dial...), opt.WithEnableRouterClient(false), opt.WithInitMetricsOption(false), opt.WithMaxErrorRetry(1))
