@@ -24,7 +24,7 @@ var layers = []string{
 	"internal/hamt internal/taskgroup internal/setting internal/files/durable internal/simd internal/tpch internal/feature",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/lifetime executor/textbatch executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
-	"internal/clusterclock internal/net/direct internal/historytoken internal/gcquery internal/files/arrowfile",
+	"internal/clusterclock internal/net/direct internal/net/peeruser internal/historytoken internal/gcquery internal/files/arrowfile",
 	"internal/net/certificate internal/net/zaplog internal/files/objectstore internal/files/export internal/files/parquet",
 	"internal/net/mux internal/net/crosssite internal/clusterclock/clusterclocktest",
 	"internal/net/channel internal/files/objectstore/objectstoretest",

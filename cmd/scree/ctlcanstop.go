@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
@@ -39,7 +37,7 @@ func (f *ctlFlags) canStop() *cobra.Command {
 		Example: "  scree ctl can-stop 10.0.0.1:10080\n  scree ctl can-stop --wait --reserve && systemctl restart scree@node",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			secure, err := certificate.OpenMutual(f.cluster.files, slog.Default())
+			secure, err := f.cluster.credentials()
 			if err != nil {
 				return err
 			}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/scree-db/scree/cmd/scree/internal/ctl"
-	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
@@ -64,7 +62,7 @@ func (f *diagnoseFlags) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	secure, err := certificate.OpenMutual(f.cluster.files, slog.Default())
+	secure, err := f.cluster.credentials()
 	if err != nil {
 		return err
 	}

@@ -3,18 +3,16 @@ package main
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"slices"
 
 	"github.com/spf13/cobra"
 
-	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/sql-gateway/cluster/instances"
 )
 
-// ready returns the command `scree ctl ready`. It is for probes that need a client certificate, which the kubelet cannot present.
+// ready returns the command `scree ctl ready`. It is for probes in an image that has no HTTP client.
 func (f *ctlFlags) ready() *cobra.Command {
 	return &cobra.Command{
 		Use:     "ready TYPE ADDRESS",
@@ -27,7 +25,7 @@ func (f *ctlFlags) ready() *cobra.Command {
 			if !slices.Contains([]string{setting.PD, setting.Store, setting.Gateway}, in.Type) {
 				return fmt.Errorf("unknown type %q: want pd, tikv or tidb", in.Type)
 			}
-			secure, err := certificate.OpenMutual(f.cluster.files, slog.Default())
+			secure, err := f.cluster.credentials()
 			if err != nil {
 				return err
 			}

@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/server/process"
-	"github.com/scree-db/scree/sql-gateway/sqlserver"
 )
 
 // pages returns the contents of the user documentation by path.
@@ -166,7 +165,6 @@ func TestConfigTemplate(t *testing.T) {
 	c, err := process.LoadConfig(writeConfig(t, uncommentKeys(text)), process.Config{})
 	require.NoError(t, err)
 	want := process.DefaultConfig()
-	want.Security.InsecureListen = sqlserver.ListenRefuse // the template is stricter, for new installations
 	require.Equal(t, want, c)
 }
 

@@ -23,6 +23,7 @@ func processFlags(flags *pflag.FlagSet, file *string, dataDir string) {
 	flags.Int("port-offset", d.PortOffset, "number added to every port")
 	flags.String("memory-limit", "", "soft memory limit of the process, such as 4GiB, unless GOMEMLIMIT is set "+
 		"(default: 70 % of the machine or container)")
+	flags.Bool("insecure", false, "run without a secret, and admit everybody who reaches a port")
 	flags.String("log-level", d.Log.Level, "log level: debug, info, warn or error")
 }
 
@@ -35,7 +36,6 @@ func loginFlags(flags *pflag.FlagSet) {
 	flags.StringSlice("console-hosts", nil, "further host names under which the console may be opened, comma-separated")
 	flags.String("socket", "", "Unix socket for MySQL clients, such as /run/mysqld/mysqld.sock, where they look for localhost (default: none)")
 	flags.String("secure-file-priv", "", "directory of this machine whose files statements such as IMPORT INTO, COPY and BACKUP may read and write (default: none)")
-	flags.String("insecure-listen", process.DefaultConfig().Security.InsecureListen, "if users without a password can connect from other machines: refuse, warn or allow")
 }
 
 // storeFlags are those of commands that run stores.
@@ -82,7 +82,7 @@ func configure(cmd *cobra.Command, file string) (c process.Config, err error) {
 		"console-hosts":      func() (err error) { c.ConsoleHosts, err = flags.GetStringSlice("console-hosts"); return err },
 		"socket":             func() (err error) { c.Socket, err = flags.GetString("socket"); return err },
 		"secure-file-priv":   func() (err error) { c.SecureFilePriv, err = flags.GetString("secure-file-priv"); return err },
-		"insecure-listen":    func() (err error) { c.Security.InsecureListen, err = flags.GetString("insecure-listen"); return err },
+		"insecure":           func() (err error) { c.Security.Insecure, err = flags.GetBool("insecure"); return err },
 		"compatibility":      func() (err error) { c.Compatibility, err = flags.GetString("compatibility"); return err },
 		"server-version":     func() (err error) { c.ServerVersion, err = flags.GetString("server-version"); return err },
 		"default-collations": func() (err error) { c.DefaultCollations, err = flags.GetString("default-collations"); return err },

@@ -15,8 +15,10 @@ func newNode() *cobra.Command {
 		Short: "Run a node of a cluster: gateway, store and placement driver",
 		Long: "Runs a gateway and a store in one process. The cluster keeps placement drivers on three of its nodes, or on five if\n" +
 			"--join lists five. A new cluster forms when all nodes in --join have started with the same list. A further node needs\n" +
-			"the address of any running one.",
-		Example: "  scree node --host 10.0.0.1 --join 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
+			"the address of any running one.\n" +
+			"The first node in --join creates the cluster's secret. The others need it in SCREE_SECRET at their first start.",
+		Example: "  scree node --host 10.0.0.1 --join 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379\n" +
+			"  SCREE_SECRET=... scree node --host 10.0.0.2 --join 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379",
 	})
 	storeFlags(cmd.Flags())
 	loginFlags(cmd.Flags())

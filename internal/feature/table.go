@@ -5,4 +5,5 @@ package feature
 var (
 	CurrentRules      = since(9, "current rules for the expressions and collations of tables")
 	DefaultCollations = since(9, "a change of the default collations")
+	ClosedPorts       = since(9, "ports that are closed by default")
 )

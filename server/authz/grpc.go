@@ -3,6 +3,7 @@ package authz
 import (
 	"context"
 	"crypto/tls"
+	"net"
 	"strings"
 
 	"google.golang.org/grpc"
@@ -14,7 +15,7 @@ import (
 )
 
 // selfChecked lists the services that call Check themselves. Their messages wrap other requests, and they report a denial in the
-// form that their clients expect.
+// form that their clients expect. Their methods for members are checked here.
 var selfChecked = []string{"/tikvpb.Tikv/", "/arrow.flight.protocol.FlightService/"}
 
 // ServerOptions returns the interceptors that enforce the rules on a gRPC server. They must precede other interceptors.
@@ -30,7 +31,7 @@ func (g *Guard) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, 
 	if err != nil {
 		return nil, err
 	}
-	if !checksItself(info.FullMethod) {
+	if !checksItself(info.FullMethod) || methods[info.FullMethod] == Member {
 		if err := g.Check(ctx, info.FullMethod, req); err != nil {
 			return nil, status.Error(codes.PermissionDenied, err.Error())
 		}
@@ -54,11 +55,11 @@ func (g *Guard) stream(srv any, s grpc.ServerStream, info *grpc.StreamServerInfo
 }
 
 // RequireMember returns an error unless a connection is from one of the cluster's own processes. state is nil for plaintext.
-func (g *Guard) RequireMember(state *tls.ConnectionState) error {
+func (g *Guard) RequireMember(conn net.Conn, state *tls.ConnectionState) error {
 	if g == nil {
 		return nil
 	}
-	c, err := g.identify(state, nil)
+	c, err := g.identify(context.Background(), caller{state, conn.LocalAddr(), conn.RemoteAddr()}, nil)
 	if err == nil && c != nil {
 		err = &DeniedError{c.name, "use the connections between the cluster's processes"}
 	}
@@ -92,13 +93,14 @@ const forwardedHost = "tikv-forwarded-host"
 // admit authenticates the caller and, if it is a restricted client, adds it to the context. A restricted client may not have calls
 // forwarded, because the target store would see them as coming from a cluster member with full access.
 func (g *Guard) admit(ctx context.Context, method string) (context.Context, error) {
-	var state *tls.ConnectionState
+	var from caller
 	if p, ok := peer.FromContext(ctx); ok {
+		from.Local, from.Remote = p.LocalAddr, p.Addr
 		if info, ok := p.AuthInfo.(credentials.TLSInfo); ok {
-			state = &info.State
+			from.TLS = &info.State
 		}
 	}
-	c, err := g.identify(state, metadata.ValueFromIncomingContext(ctx, "authorization"))
+	c, err := g.identify(ctx, from, metadata.ValueFromIncomingContext(ctx, "authorization"))
 	if err != nil {
 		g.log.Warn("unknown client refused", "method", method, "err", err)
 		return nil, status.Error(codes.Unauthenticated, err.Error())

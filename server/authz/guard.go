@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"strings"
 )
 
@@ -16,6 +17,15 @@ type Config struct {
 	// AllowedCN lists the certificate common names that have full access: those of the cluster's own processes.
 	AllowedCN []string
 	Clients   []Client
+	// RootIsOpen is set, instead of the above, for ports in plain text on loopback. It reports whether root needs no password.
+	RootIsOpen func(context.Context) (bool, error)
+}
+
+// caller describes the connection over which a request has arrived.
+type caller struct {
+	TLS    *tls.ConnectionState // nil for plain text
+	Local  net.Addr             // as the connection's LocalAddr returns it
+	Remote net.Addr
 }
 
 // Client configures a client with restricted access.
@@ -40,17 +50,21 @@ type Guard struct {
 	members map[string]bool
 	byName  map[string]*client
 	byToken map[[sha256.Size]byte]*client
+	local   *localUsers // nil if clients have certificates
 	find    FindKeyspace
 	log     *slog.Logger
 }
 
 // New returns a guard, or nil if c has no rules. find may be nil on a server that serves no keys.
 func New(c Config, find FindKeyspace, log *slog.Logger) (*Guard, error) {
-	if len(c.AllowedCN) == 0 && len(c.Clients) == 0 {
+	switch {
+	case len(c.AllowedCN) > 0:
+	case len(c.Clients) > 0:
+		return nil, errors.New("client rules require cert-allowed-cn: the common names of the cluster's own certificates")
+	case c.RootIsOpen != nil:
+		return &Guard{local: &localUsers{rootIsOpen: c.RootIsOpen}, log: log}, nil
+	default:
 		return nil, nil
-	}
-	if len(c.AllowedCN) == 0 {
-		return nil, errors.New("client rules require cert-allowed-cn: set it to the common names of the cluster's own certificates")
 	}
 	g := &Guard{
 		members: make(map[string]bool), byName: make(map[string]*client), byToken: make(map[[sha256.Size]byte]*client),
@@ -105,7 +119,13 @@ var errUnknown = errors.New("no rule for this client: see security.cert-allowed-
 
 // identify authenticates the caller. It returns a nil client for one of the cluster's own processes. A token takes precedence over
 // the certificate.
-func (g *Guard) identify(state *tls.ConnectionState, authorization []string) (*client, error) {
+func (g *Guard) identify(ctx context.Context, from caller, authorization []string) (*client, error) {
+	if g.local != nil {
+		return nil, g.local.admit(ctx, from)
+	}
+	if from.TLS == nil || len(from.TLS.VerifiedChains) == 0 {
+		return nil, errors.New("no certificate: use the cluster's secret, or a certificate from scree cert")
+	}
 	for _, value := range authorization {
 		if token, ok := strings.CutPrefix(value, "Bearer "); ok {
 			if c := g.byToken[sha256.Sum256([]byte(token))]; c != nil {
@@ -114,10 +134,7 @@ func (g *Guard) identify(state *tls.ConnectionState, authorization []string) (*c
 			return nil, errors.New("unknown token")
 		}
 	}
-	if state == nil || len(state.VerifiedChains) == 0 || len(state.PeerCertificates) == 0 {
-		return nil, errors.New("no certificate")
-	}
-	name := state.PeerCertificates[0].Subject.CommonName
+	name := from.TLS.VerifiedChains[0][0].Subject.CommonName
 	if g.members[name] {
 		return nil, nil
 	}
@@ -148,10 +165,13 @@ func (e *DeniedError) Error() string {
 
 type contextKey struct{}
 
+// hasClients reports whether any caller can be restricted.
+func (g *Guard) hasClients() bool { return g != nil && len(g.byName)+len(g.byToken) > 0 }
+
 // Check returns a *DeniedError if the client in ctx may not call the method, such as /tikvpb.Tikv/KvGet, or may not access the keys
 // in req. Calls from within the process have no client and are always allowed.
 func (g *Guard) Check(ctx context.Context, method string, req any) error {
-	if g == nil {
+	if !g.hasClients() {
 		return nil
 	}
 	c, _ := ctx.Value(contextKey{}).(*client)
@@ -179,7 +199,7 @@ func (g *Guard) Check(ctx context.Context, method string, req any) error {
 
 // Writable returns the ranges of transactional keys that the client in ctx may write. all is true if the client is unrestricted.
 func (g *Guard) Writable(ctx context.Context) (ranges []Range, all bool) {
-	if g == nil {
+	if !g.hasClients() {
 		return nil, true
 	}
 	c, _ := ctx.Value(contextKey{}).(*client)

@@ -14,6 +14,8 @@ const (
 	Known
 	// Keys allows a client that has rights to all keys in the request.
 	Keys
+	// Public allows everybody. Only HTTP routes have it.
+	Public
 )
 
 // methods maps each RPC of the stores and the placement driver to the privilege that it requires.
@@ -85,8 +87,6 @@ var methods = byMethod(map[string]map[Need]string{
 		Member: `AuthEnable AuthDisable AuthStatus Authenticate UserAdd UserGet UserList UserDelete UserChangePassword
 			UserGrantRole UserRevokeRole RoleAdd RoleGet RoleList RoleDelete RoleGrantPermission RoleRevokePermission`,
 	},
-	"v3lockpb.Lock":         {Member: `Lock Unlock`},
-	"v3electionpb.Election": {Member: `Campaign Proclaim Leader Observe Resign`},
 })
 
 // FlightGet is the Arrow Flight method that reads rows.
@@ -104,8 +104,8 @@ func byMethod(services map[string]map[Need]string) map[string]Need {
 	return all
 }
 
-// HasRule reports whether a method has an explicit rule.
-func HasRule(method string) bool {
-	_, ok := methods[method]
-	return ok
+// Rule returns what a method requires, and whether that is stated.
+func Rule(method string) (need Need, ok bool) {
+	need, ok = methods[method]
+	return need, ok
 }

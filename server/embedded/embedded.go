@@ -58,6 +58,7 @@ func Open(dir string) (*Cluster, error) {
 	nodes, err := node.StartCluster(ctx, node.ClusterOptions{
 		Dir: dir, Stores: 1, Coprocessor: coprocessor.Options{Memory: executor.NewMemory(queryMemory)},
 		Plans: sqlgateway.CompilePlans, Functions: sqlgateway.Functions, Backfill: sqlgateway.ServeBackfill,
+		RootIsOpen: sqlgateway.RootIsOpen,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("embedded cluster: %w", err)

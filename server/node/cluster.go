@@ -50,6 +50,8 @@ type Cluster struct {
 	modules wasm.Cache
 	log     *slog.Logger
 
+	access    authz.Config
+	root      rootReader
 	scheduler *scheduler.Scheduler
 	clock     *clusterclock.Clock
 	// connected is client, for goroutines that start before it is set.
@@ -82,6 +84,8 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	c := &Cluster{dir: o.Dir, lock: o.Lock, log: o.Logger, zone: o.Labels["zone"], whole: o.isWhole(), stopRenewal: func() {}}
 	c.refused = make(chan error, 1)
 	c.running, c.end = context.WithCancel(context.Background())
+	c.access = c.completeAccess(o)
+	o.Access = c.access
 	var err error
 	if c.lock == nil {
 		if c.lock, err = LockDir(o.Dir); err != nil {
@@ -115,6 +119,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 		c.startAutoInc(o, c.stores...)
 	}
 	c.servePlans(o)
+	c.root.setServing(true)
 	c.stopSurveys = c.startStopCheck(o)
 	return c, nil
 }
@@ -162,7 +167,7 @@ func (c *Cluster) startDriver(ctx context.Context, o ClusterOptions) error {
 	if o.NoStores {
 		reserve = o.Dir
 	}
-	if c.pd, err = startDriver(ctx, options, reserve, c.refuse); err != nil {
+	if c.pd, err = startDriver(ctx, options, reserve, c.Refuse); err != nil {
 		return err
 	}
 	c.pdAddr = c.pd.current().Addr()
@@ -204,7 +209,7 @@ func (c *Cluster) runningDriver() *pd.Server {
 
 // connect opens the client that all stores share. Timestamps of the own placement driver do not take the way over the network.
 func (c *Cluster) connect(ctx context.Context, o ClusterOptions) error {
-	opts := pdclient.Options{TLS: o.TLS, Dial: o.Dial, Logger: o.Logger.With("role", "pd-client"), Outdated: c.refuse}
+	opts := pdclient.Options{TLS: o.TLS, Dial: o.Dial, Logger: o.Logger.With("role", "pd-client"), Outdated: c.Refuse}
 	locate := func(context.Context) ([]string, error) { return []string{c.pdAddr}, nil }
 	switch {
 	case c.node != nil:
@@ -255,7 +260,7 @@ func (c *Cluster) startStores(ctx context.Context, o ClusterOptions) error {
 			own := c.storeOptions(o, i)
 			own.Columns = columns
 			if own.Embedded = c.whole; !own.Embedded { // a whole cluster goes on without the store
-				own.Refused = c.refuse
+				own.Refused = c.Refuse
 			}
 			if !own.Embedded && o.Stores == 1 { // stores of one process register in turn, and would wait for each other
 				own.Waiting = o.Waiting
@@ -357,6 +362,7 @@ func (c *Cluster) allLed(ctx context.Context) error {
 func (c *Cluster) Close() error {
 	var err error
 	c.end()
+	c.root.setServing(false)
 	c.tasks.Wait()
 	if c.stop.BeginStop(); c.stopSurveys != nil {
 		c.stopSurveys()
@@ -397,7 +403,8 @@ func (c *Cluster) Close() error {
 // Refused delivers the reason when the placement driver or the store of this process is no longer a member of the cluster.
 func (c *Cluster) Refused() <-chan error { return c.refused }
 
-func (c *Cluster) refuse(reason error) {
+// Refuse has Refused deliver a reason, unless it has one already.
+func (c *Cluster) Refuse(reason error) {
 	select {
 	case c.refused <- reason:
 	default:

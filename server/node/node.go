@@ -16,7 +16,7 @@ func (c *Cluster) startNode(_ context.Context, o ClusterOptions) error {
 	if err != nil {
 		return err
 	}
-	if c.node, err = newNodeDriver(o, options, c.book, c.refuse); err != nil {
+	if c.node, err = newNodeDriver(o, options, c.book, c.Refuse); err != nil {
 		return err
 	}
 	c.pdAddr = c.node.report.Addr

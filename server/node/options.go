@@ -98,11 +98,14 @@ type ClusterOptions struct {
 	// AheadMax is by how much timestamps of clients may be ahead of the placement driver's; 0: a minute.
 	AheadMax time.Duration
 	Release  string
-	TLS      *certificate.Mutual // between the processes of the cluster; nil: plain text
-	Access   authz.Config        // which clients may do what; none: all of them everything
-	Hosts    []string            // the names of the process, for its HTTP ports
-	Dial     channel.DialFunc    // opens direct connections to stores and to the client ports of placement drivers; nil: TCP
-	Logger   *slog.Logger
+	// RootIsOpen reports whether the SQL account root needs no password. With it and without TLS, the ports admit other Unix users
+	// only while that holds.
+	RootIsOpen func(context.Context, *kvclient.Client) (bool, error)
+	TLS        *certificate.Mutual // between the processes of the cluster; nil: plain text
+	Access     authz.Config        // which certificates may do what; by default only those with the name of TLS
+	Hosts      []string            // the names of the process, for its HTTP ports
+	Dial       channel.DialFunc    // opens direct connections to stores and to the client ports of placement drivers; nil: TCP
+	Logger     *slog.Logger
 }
 
 // Ports are those of the first of each kind; a store's count up with its number. Zero ports are free ones.

@@ -3,6 +3,7 @@ package node_test
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"log/slog"
 	"net/http"
 	"os"
@@ -64,13 +65,15 @@ func TestClusterWithTLS(t *testing.T) {
 			return err
 		}
 		defer resp.Body.Close()
-		require.Equal(t, http.StatusOK, resp.StatusCode)
+		if resp.StatusCode != http.StatusOK {
+			return errors.New(resp.Status)
+		}
 		return nil
 	}
 	require.NoError(t, get(secure.Client()))
 	anonymous := secure.Client()
 	anonymous.Certificates = nil
-	require.Error(t, get(anonymous), "a client without a certificate")
+	require.ErrorContains(t, get(anonymous), "401", "a client without a certificate")
 	stranger, err := certificate.OpenMutual(certificates(t, t.TempDir()), slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
 	foreign := stranger.Client()

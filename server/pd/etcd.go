@@ -7,47 +7,31 @@ import (
 	"errors"
 	"expvar"
 	"fmt"
-	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
-	"github.com/pingcap/kvproto/pkg/keyspacepb"
-	"github.com/pingcap/kvproto/pkg/meta_storagepb"
-	"github.com/pingcap/kvproto/pkg/pdpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/server/v3/embed"
-	"go.etcd.io/etcd/server/v3/etcdserver/api/etcdhttp"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/scree-db/scree/internal/clock"
-	"github.com/scree-db/scree/internal/net/channel"
-	"github.com/scree-db/scree/internal/net/crosssite"
-	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/internal/net/zaplog"
-	"github.com/scree-db/scree/server/stopcheck"
 )
 
 // startEtcd starts the embedded etcd member. It rejoins the cluster recorded in the data directory, joins the cluster in
-// Options.Join, or forms a new cluster. share enables SO_REUSEPORT, which is needed while heldPorts reserves the ports.
-func (s *Server) startEtcd(ctx context.Context, share bool) error {
+// Options.Join, or forms a new cluster.
+func (s *Server) startEtcd(ctx context.Context) error {
 	o := s.o
 	cfg := embed.NewConfig()
-	client, peer := o.url(o.ClientAddr), o.url(o.PeerAddr)
 	cfg.Name, cfg.Dir = o.AdvertiseAddr, o.Dir
-	if share {
-		cfg.SocketOpts = reusePort
-	}
-	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{client}, []url.URL{o.url(o.AdvertiseAddr)}
-	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = []url.URL{peer}, []url.URL{o.url(o.AdvertisePeerAddr)}
+	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = nil, []url.URL{o.url(o.AdvertiseAddr)}
+	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = nil, []url.URL{o.url(o.AdvertisePeerAddr)}
 	cfg.InitialCluster = cfg.InitialClusterFromName(cfg.Name)
 	cfg.InitialClusterToken = rand.Text() // or a second cluster at the same address would have the same cluster and member ids
 	s.restarted = HasData(o.Dir)
@@ -55,27 +39,15 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	cfg.QuotaBackendBytes = o.Etcd.QuotaBytes
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModeRevision, "1000"
 	cfg.SnapshotCount = 10_000
-	cfg.EnableGRPCGateway = false
 	cfg.WarningUnaryRequestDuration = time.Second
-	cfg.GRPCKeepAliveMinTime = 5 * time.Second
-	cfg.GRPCAdditionalServerOptions = slices.Concat(
-		o.ServerOptions, o.Guard.ServerOptions(), s.clusterCheck(), s.attachment.serverOptions(), s.fitness.serverOptions(),
-		[]grpc.ServerOption{s.calls.serverOption(), grpc.ChainUnaryInterceptor(s.lost.intercept)},
-	)
-	if f := o.TLS.Files(); f.Cert != "" {
-		// etcd reloads the certificate for each connection. A member may connect from any address, because its certificate
-		// authenticates it.
-		secure := transport.TLSInfo{
-			CertFile: f.Cert, KeyFile: f.Key, TrustedCAFile: f.CA,
-			ClientCertAuth: true, SkipClientSANVerify: true, MinVersion: tls.VersionTLS12,
+	if f := o.TLS.Files(); f.Cert != "" { // for connections to other members; etcd reloads the certificate for each
+		cfg.PeerTLSInfo = transport.TLSInfo{
+			CertFile: f.Cert, KeyFile: f.Key, TrustedCAFile: f.CA, AllowedCNs: o.PeerNames, MinVersion: tls.VersionTLS12,
 		}
-		cfg.ClientTLSInfo, cfg.PeerTLSInfo = secure, secure
-		cfg.PeerTLSInfo.AllowedCNs = o.PeerNames
 	}
 	logger, mute := zaplog.NewMutable(o.Logger.With("component", "etcd"))
 	s.mute = mute
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(logger)
-	cfg.ServiceRegister = s.register
 	s.mux = s.newMux()
 	if len(o.Join) > 0 && !s.restarted {
 		return s.joinEtcd(ctx, cfg)
@@ -83,32 +55,12 @@ func (s *Server) startEtcd(ctx context.Context, share bool) error {
 	return s.runEtcd(cfg)
 }
 
-// etcdPaths are the HTTP routes that etcd has on the client port. With TLS, the same multiplexer serves gRPC, so one pattern for
-// all paths would hide that.
-var etcdPaths = []string{"/debug/", "/version", "/metrics", "/health", "/livez", "/livez/", "/readyz", "/readyz/"}
-
-// runEtcd starts etcd with the HTTP routes of the client port. etcd cannot wrap its own routes in a guard, so they are hidden, and
-// served again behind it.
-func (s *Server) runEtcd(cfg *embed.Config) error {
-	routes, api := http.NewServeMux(), s.api(s.o.Guard)
-	for _, path := range []string{apiPrefix, readyPath, stopcheck.Path} {
-		routes.Handle(path, api)
-	}
-	routes.Handle(mux.Path, s.muxHandler())
-	guarded := s.o.protect(routes)
-	cfg.UserHandlers = make(map[string]http.Handler)
-	for _, path := range append([]string{apiPrefix, readyPath, stopcheck.Path, mux.Path}, etcdPaths...) {
-		cfg.UserHandlers[path] = guarded
-	}
-	e, err := embed.StartEtcd(cfg)
-	if err != nil {
+// runEtcd starts etcd, and lets other members reach it.
+func (s *Server) runEtcd(cfg *embed.Config) (err error) {
+	if s.etcd, err = embed.StartEtcd(cfg); err != nil {
 		return fmt.Errorf("start etcd: %w", err)
 	}
-	etcdhttp.HandleDebug(routes)
-	etcdhttp.HandleVersion(routes, e.Server)
-	etcdhttp.HandleMetrics(routes)
-	etcdhttp.HandleHealth(e.GetLogger(), routes, e.Server)
-	s.etcd = e
+	s.servePeers()
 	return nil
 }
 
@@ -129,7 +81,7 @@ func (s *Server) joinEtcd(ctx context.Context, cfg *embed.Config) error {
 			return fmt.Errorf("join the placement driver at %s: %w", s.o.Join, err)
 		}
 		err = s.runEtcd(cfg)
-		if err == nil || attempt == joinAttempts || HasData(s.o.Dir) || errors.Is(err, syscall.EADDRINUSE) {
+		if err == nil || attempt == joinAttempts || HasData(s.o.Dir) {
 			return err
 		}
 		s.o.Logger.Info("cannot join the placement drivers yet; retrying", "err", err)
@@ -139,27 +91,7 @@ func (s *Server) joinEtcd(ctx context.Context, cfg *embed.Config) error {
 	}
 }
 
-// protect keeps the pages of other sites out of the client port.
-func (o *Options) protect(h http.Handler) http.Handler {
-	return crosssite.NewGuard(slices.Concat(o.Hosts, o.Join, []string{o.AdvertiseAddr})...).Protect(h)
-}
-
 func (o *Options) url(addr string) url.URL { return url.URL{Scheme: o.TLS.Scheme(), Host: addr} }
-
-// register is called by etcd before it starts serving. It blocks until the services are ready or startup has failed.
-func (s *Server) register(g *grpc.Server) {
-	<-s.loaded
-	if s.service != nil {
-		pdpb.RegisterPDServer(g, s.service)
-		meta_storagepb.RegisterMetaStorageServer(g, s.meta)
-		keyspacepb.RegisterKeyspaceServer(g, keyspaceService{s.service})
-		s.registerAutoInc(g)
-		(&channel.Relay{Router: s.router, IsMember: s.isMember}).Register(g)
-	}
-	s.grpcMu.Lock()
-	s.grpc = g
-	s.grpcMu.Unlock()
-}
 
 // ErrRemoved is returned when a member starts after it was removed from the cluster.
 var ErrRemoved = errors.New("this placement driver was removed from the cluster: to rejoin, start it with an empty data directory")
@@ -186,13 +118,8 @@ func (s *Server) awaitEtcd(ctx context.Context) error {
 			"at a time while the others run. If all have moved, stop them, run scree ctl recover pd on the data directory of "+
 			"one, start it, and start the others with empty directories and --join",
 			s.file.Addr, s.o.AdvertiseAddr, strings.Join(s.file.Peers, ", "))
-	case err := <-s.etcd.Err():
-		select {
-		case <-s.etcd.Server.StoppingNotify():
-			return ErrRemoved
-		default:
-			return fmt.Errorf("etcd: %w", err)
-		}
+	case <-s.etcd.Server.StoppingNotify():
+		return ErrRemoved
 	case <-ctx.Done():
 		return fmt.Errorf("wait for etcd: %w", ctx.Err())
 	}

@@ -48,7 +48,7 @@ func TestSlowMemberIsEvicted(t *testing.T) {
 
 // Clients learn with the list of stores which of them are slow, and whether evictions are paused.
 func TestClientsLearnOfSlowStores(t *testing.T) {
-	ctx, s := t.Context(), startWithStores(t, nil)
+	ctx, s := t.Context(), startWithStores(t, nil, nil)
 	c, err := pdclient.Connect(ctx, []string{s.Addr()}, pdclient.Options{})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, c.Close()) }()

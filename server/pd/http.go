@@ -30,28 +30,24 @@ const regionsLimit = 10240
 // apiAnswer makes the document that a request is answered with.
 type apiAnswer func(r *http.Request) (any, error)
 
-// api is the part of PD's HTTP interface that looks at members, stores and regions. etcd serves it on its port. It answers 503 until
-// the cluster is known.
-func (s *Server) api(guard *authz.Guard) http.Handler {
-	mux := http.NewServeMux()
+// handleAPI adds the part of PD's HTTP interface that looks at members, stores and regions.
+func (s *Server) handleAPI(mux *authz.Mux) {
 	member := func(path string, answer apiAnswer) {
 		h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if s.isLoaded(w) {
-				s.answer(w, r, answer)
-			}
+			s.answer(w, r, answer)
 		})
-		mux.Handle("GET "+apiPrefix+path, guard.Handler(authz.Known, h))
+		mux.Handle(authz.Known, "GET "+apiPrefix+path, h)
 	}
 	handle := func(need authz.Need, path string, answer func(c *Core, r *http.Request) (any, error)) {
 		h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.answerLeading(w, r, answer) })
-		mux.Handle("GET "+apiPrefix+path, guard.Handler(need, h))
+		mux.Handle(need, "GET "+apiPrefix+path, h)
 	}
 	member("health", func(r *http.Request) (any, error) { return s.health(r.Context()), nil })
 	member("members", func(*http.Request) (any, error) {
 		m := s.listMembers()
 		return map[string]any{"members": m.all, "leader": m.leader, "etcd_leader": m.etcdLeader}, nil
 	})
-	mux.Handle("POST "+apiPrefix+claimPath, guard.Handler(authz.Member, http.HandlerFunc(s.serveClaim)))
+	mux.Handle(authz.Member, "POST "+apiPrefix+claimPath, http.HandlerFunc(s.serveClaim))
 	handle(authz.Known, "version", func(c *Core, _ *http.Request) (any, error) { return c.versionInfo(), nil })
 	handle(authz.Known, "stores", func(c *Core, _ *http.Request) (any, error) { return c.storesInfo(), nil })
 	handle(authz.Known, "stores/restarting", func(c *Core, _ *http.Request) (any, error) { return c.RestartingStores(), nil })
@@ -64,14 +60,14 @@ func (s *Server) api(guard *authz.Guard) http.Handler {
 		h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			s.answerLeading(w, r, func(c *Core, r *http.Request) (any, error) { return done, do(c, r) })
 		})
-		mux.Handle(method+" "+apiPrefix+path, guard.Handler(authz.Admin, h))
+		mux.Handle(authz.Admin, method+" "+apiPrefix+path, h)
 	}
 	change("DELETE store/{id}", "The store is set as Offline.", onStore((*Core).RemoveStore))
 	change("POST store/{id}/state", "The store's state is updated.", setStoreState)
 	change("POST store/{id}/label", "The store's label is updated.", labelStore)
 	change("DELETE stores/remove-tombstone", "Remove tombstone successfully.", func(c *Core, r *http.Request) error { return c.RemoveTombstones(r.Context()) })
 	giveUp := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.answerLeading(w, r, giveUpStores) })
-	mux.Handle("POST "+apiPrefix+"admin/unsafe/remove-failed-stores", guard.Handler(authz.Admin, giveUp))
+	mux.Handle(authz.Admin, "POST "+apiPrefix+"admin/unsafe/remove-failed-stores", giveUp)
 	handle(authz.Admin, "admin/unsafe/remove-failed-stores/show", func(c *Core, _ *http.Request) (any, error) { return c.RescueStatus(), nil })
 	handle(authz.Known, "config/placement-rule", placementRules)
 	change("POST config/placement-rule", "Update rules and groups successfully.", setPlacementRules)
@@ -86,11 +82,10 @@ func (s *Server) api(guard *authz.Guard) http.Handler {
 	for _, rt := range slices.Concat(schedulingRoutes, configRoutes, s.upgradeRoutes()) {
 		method, path, _ := strings.Cut(rt.pattern, " ")
 		h := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.answerLeading(w, r, rt.answer) })
-		mux.Handle(method+" "+apiPrefix+path, guard.Handler(rt.need, h))
+		mux.Handle(rt.need, method+" "+apiPrefix+path, h)
 	}
-	s.handleMember(mux, guard)
-	s.handleNodes(mux, guard)
-	return mux
+	s.handleMember(mux)
+	s.handleNodes(mux)
 }
 
 // onStore is a change to the store that the path names.
@@ -146,25 +141,8 @@ func labelStore(c *Core, r *http.Request) error {
 // errNotFound is answered with 404.
 var errNotFound = errors.New("not found")
 
-// isLoaded reports whether the cluster is known, and else answers.
-func (s *Server) isLoaded(w http.ResponseWriter) bool {
-	select {
-	case <-s.loaded:
-	default:
-		http.Error(w, "the placement driver is starting", http.StatusServiceUnavailable)
-		return false
-	}
-	if s.service == nil {
-		http.Error(w, "the placement driver could not start", http.StatusServiceUnavailable)
-	}
-	return s.service != nil
-}
-
 // answerLeading answers with what the leader knows, or sends the client there.
 func (s *Server) answerLeading(w http.ResponseWriter, r *http.Request, answer func(*Core, *http.Request) (any, error)) {
-	if !s.isLoaded(w) {
-		return
-	}
 	if core := s.Core(); core != nil {
 		s.answer(w, r, func(r *http.Request) (any, error) { return answer(core, r) })
 		return

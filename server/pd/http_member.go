@@ -26,21 +26,19 @@ const readyTimeout = 2 * time.Second
 const gatewayRecords = "/scree/sql/gateway/"
 
 // handleMember adds the routes that each member answers itself, also while there is no leader.
-func (s *Server) handleMember(mux *http.ServeMux, guard *authz.Guard) {
-	mux.Handle("GET "+readyPath, guard.Handler(authz.Known, http.HandlerFunc(s.serveReady)))
-	s.o.StopCheck.Register(mux, guard)
+func (s *Server) handleMember(mux *authz.Mux) {
+	mux.Handle(authz.Public, "GET "+readyPath, http.HandlerFunc(s.serveReady))
+	s.o.StopCheck.Register(mux)
 	s.o.handleClock(mux)
 	admin := func(pattern string, h http.Handler) {
 		method, path, _ := strings.Cut(pattern, " ")
-		mux.Handle(method+" "+apiPrefix+path, guard.Handler(authz.Admin, http.StripPrefix(strings.TrimSuffix(apiPrefix, "/"), h)))
+		mux.Handle(authz.Admin, method+" "+apiPrefix+path, http.StripPrefix(strings.TrimSuffix(apiPrefix, "/"), h))
 	}
 	admin("GET debug/pprof/", http.HandlerFunc(pprof.Index))
 	admin("GET debug/pprof/profile", http.HandlerFunc(pprof.Profile))
 	admin("GET debug/pprof/trace", http.HandlerFunc(pprof.Trace))
 	admin("GET gateways", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if s.isLoaded(w) {
-			s.answer(w, r, s.listGateways)
-		}
+		s.answer(w, r, s.listGateways)
 	}))
 	if p := s.o.Process; p != nil {
 		for _, pattern := range []string{"GET config", "GET config/items", "POST config/reload", "GET debug/log", "GET debug/history"} {
@@ -50,9 +48,6 @@ func (s *Server) handleMember(mux *http.ServeMux, guard *authz.Guard) {
 }
 
 func (s *Server) serveReady(w http.ResponseWriter, r *http.Request) {
-	if !s.isLoaded(w) {
-		return
-	}
 	if s.o.StopCheck.Stopping() { // this is how other processes learn of it
 		http.Error(w, "this placement driver is about to stop", http.StatusServiceUnavailable)
 		return

@@ -79,9 +79,6 @@ func (s *Server) claimAddress(ctx context.Context, to *pdpb.Member) error {
 
 // serveClaim answers claimAddress.
 func (s *Server) serveClaim(w http.ResponseWriter, r *http.Request) {
-	if !s.isLoaded(w) {
-		return
-	}
 	c, ok := readClaim(w, r)
 	if !ok {
 		return

@@ -2,14 +2,12 @@ package pd
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/scree-db/scree/internal/net/mux"
 	"github.com/scree-db/scree/internal/net/pdclient"
-	"github.com/scree-db/scree/server/authz"
 )
 
 // newMux returns the server of multiplexed connections, over which gateways and stores get timestamps and AUTO_INCREMENT values.
@@ -31,13 +29,4 @@ func (s *Server) newMux() *mux.Server {
 		return s.serveAutoInc(ctx, &req)
 	})
 	return server
-}
-
-// muxHandler accepts multiplexed connections of the cluster's own processes.
-func (s *Server) muxHandler() http.Handler {
-	return s.o.Guard.Handler(authz.Member, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if s.isLoaded(w) {
-			s.mux.ServeHTTP(w, r)
-		}
-	}))
 }

@@ -107,12 +107,12 @@ func (s *Server) memberViews() (views []memberView) {
 }
 
 // handleNodes adds the routes for nodes.
-func (s *Server) handleNodes(mux *http.ServeMux, guard *authz.Guard) {
+func (s *Server) handleNodes(mux *authz.Mux) {
 	leading := func(answer func(*Core, *http.Request) (any, error)) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.answerLeading(w, r, answer) })
 	}
-	mux.Handle("GET "+apiPrefix+"nodes", guard.Handler(authz.Known, leading(s.listNodes)))
-	mux.Handle("POST "+apiPrefix+"nodes/report", guard.Handler(authz.Member, leading(s.serveNodeReport)))
+	mux.Handle(authz.Known, "GET "+apiPrefix+"nodes", leading(s.listNodes))
+	mux.Handle(authz.Member, "POST "+apiPrefix+"nodes/report", leading(s.serveNodeReport))
 }
 
 func (s *Server) serveNodeReport(c *Core, r *http.Request) (any, error) {

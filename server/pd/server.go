@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"strconv"
 	"sync"
@@ -117,32 +116,31 @@ type Server struct {
 	file       memberFile
 	mistaken   chan error // capacity 1
 
-	// loaded is closed when service is set or will never be: etcd must not serve its port before.
-	loaded chan struct{}
-	mux    *mux.Server
-
-	grpcMu sync.Mutex
-	grpc   *grpc.Server
+	ports listeners
+	mux   *mux.Server
 }
 
 // listen starts a member's etcd, on free ports where the options ask for that.
 func listen(ctx context.Context, o Options) (*Server, error) {
-	var ports heldPorts
-	err := errors.Join(ports.choose(&o.ClientAddr), ports.choose(&o.PeerAddr))
+	var ports listeners
+	err := ports.open(&o, true)
 	o.setDefaults()
-	s := &Server{o: o, loaded: make(chan struct{}), attachment: newAttachment(), mistaken: make(chan error, 1)}
+	s := &Server{o: o, ports: ports, attachment: newAttachment(), mistaken: make(chan error, 1)}
 	s.calls.self, s.fitness = o.AdvertiseAddr, newAttachment()
 	s.router = channel.NewRouter(channel.RouterOptions{TLS: o.TLS, Dial: o.Dial}) // connects directly: nothing to close
 	if err == nil {
 		err = s.checkOwnDirectory(ctx)
 	}
 	if err == nil {
-		err = s.startEtcd(ctx, len(ports) > 0)
+		err = s.ports.open(&s.o, false)
 	}
-	if err = errors.Join(err, ports.release()); err != nil && s.etcd != nil {
-		s.abandon()
+	if err == nil {
+		err = s.startEtcd(ctx)
 	}
-	return s, err
+	if err != nil {
+		return nil, errors.Join(err, s.ports.closeClients(), s.ports.closePeers())
+	}
+	return s, nil
 }
 
 // Start runs a member until Close. It returns once it serves, or ctx is done.
@@ -159,7 +157,7 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 		s.abandon()
 		return nil, err
 	}
-	close(s.loaded)
+	s.serveClients()
 	s.done.Go(func() { s.closed = s.run(run, lead) })
 	for _, watch := range []func(context.Context){
 		s.watchQuorum, s.watchClients, s.watchSpace, s.watchMembers, s.evictSlowLeaders, s.notifySlowLeaders, s.watchSlowNotices,
@@ -191,12 +189,10 @@ func (s *Server) runAttached(ctx context.Context, task func(context.Context)) {
 
 // abandon ends a member that does not come to serve.
 func (s *Server) abandon() {
-	s.service = nil
-	close(s.loaded)
 	select {
 	case <-s.etcd.Server.ReadyNotify():
 	default:
-		s.etcd.Server.HardStop() // Close waits for the listeners, which wait until etcd is ready or stops
+		s.etcd.Server.HardStop() // it has no leadership to hand over
 	}
 	s.closeEtcd()
 }
@@ -400,42 +396,16 @@ func (s *Server) Close() error {
 func (s *Server) close() {
 	s.stop()
 	s.done.Wait()
-	s.grpcMu.Lock()
-	g := s.grpc
-	s.grpcMu.Unlock()
 	s.mute()
 	s.mux.Close()
-	if g != nil {
-		g.Stop() // etcd's own way waits for streams to end, which clients keep open
-	}
 	s.closeEtcd()
 }
 
-// closeEtcd stops etcd, and returns when its database and its ports are closed.
-//
-// Without TLS, etcd's Close first waits without a limit until each accepted connection has sent its first bytes, and nothing else
-// can reach those connections. Once requests have had the time that etcd would give them, the member therefore stops without Close,
-// which ends when the last such client leaves.
+// closeEtcd stops etcd, and returns when its database and the ports are closed. It needs the peer port to hand over its leadership.
 func (s *Server) closeEtcd() {
-	closed := make(chan struct{})
-	go func() {
-		defer close(closed)
-		s.etcd.Close()
-	}()
-	select {
-	case <-closed:
-		return
-	case <-time.After(s.etcd.Server.Cfg.ReqTimeout()):
-	}
-	s.o.Logger.Warn("stopping the placement driver with connections still open")
-	s.etcd.Server.Stop()
-	ports := slices.Clone(s.etcd.Clients)
-	for _, peer := range s.etcd.Peers {
-		ports = append(ports, peer.Listener)
-	}
-	for _, l := range ports {
-		if err := l.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
-			s.o.Logger.Warn("cannot close a port of the placement driver", "err", err)
-		}
+	err := s.ports.closeClients()
+	s.etcd.Close()
+	if err = errors.Join(err, s.ports.closePeers()); err != nil {
+		s.o.Logger.Warn("cannot close a port of the placement driver", "err", err)
 	}
 }

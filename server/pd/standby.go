@@ -3,11 +3,9 @@ package pd
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"slices"
@@ -63,26 +61,10 @@ func (s *Standby) Open() error {
 	if err != nil {
 		return fmt.Errorf("placement driver: %w", err)
 	}
-	if config := s.o.TLS.Server(); config != nil {
-		l = tls.NewListener(l, config)
-	}
 	unknown := []grpc.ServerOption{grpc.UnknownServiceHandler(refuseCall)}
-	rpc := grpc.NewServer(slices.Concat(s.o.ServerOptions, s.o.Guard.ServerOptions(), unknown)...)
+	rpc := grpc.NewServer(slices.Concat(s.o.ServerOptions, handshaken(), s.o.Guard.ServerOptions(), unknown)...)
 	rpc.RegisterService(&grpc.ServiceDesc{ServiceName: "pdpb.PD", Methods: []grpc.MethodDesc{s.getMembers()}}, nil)
-	server := &http.Server{
-		Handler: s.handler(rpc), ReadHeaderTimeout: time.Minute, Protocols: new(http.Protocols),
-		ErrorLog: slog.NewLogLogger(s.o.Logger.Handler(), slog.LevelDebug),
-	}
-	server.Protocols.SetHTTP1(true)
-	server.Protocols.SetHTTP2(true)
-	server.Protocols.SetUnencryptedHTTP2(true)
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(l) }()
-	s.close = func() error {
-		err := server.Close()
-		<-served //nolint:errcheck // always http.ErrServerClosed
-		return err
-	}
+	s.close = s.o.serveClients(l, rpc, s.routes()).Close
 	return nil
 }
 
@@ -127,22 +109,15 @@ func (s *Standby) getMembers() grpc.MethodDesc {
 	return grpc.MethodDesc{MethodName: "GetMembers", Handler: handle}
 }
 
-func (s *Standby) handler(rpc http.Handler) http.Handler {
-	mux := http.NewServeMux()
+func (s *Standby) routes() http.Handler {
+	mux := s.o.Guard.NewMux()
 	for _, path := range []string{claimPath, invitePath} {
-		mux.Handle("POST "+apiPrefix+path, s.o.Guard.Handler(authz.Member, http.HandlerFunc(s.serveInvitation)))
+		mux.Handle(authz.Member, "POST "+apiPrefix+path, http.HandlerFunc(s.serveInvitation))
 	}
-	s.o.StopCheck.Register(mux, s.o.Guard)
+	s.o.StopCheck.Register(mux)
 	s.o.handleClock(mux)
-	mux.Handle("/", s.o.Guard.Handler(authz.Known, http.HandlerFunc(s.redirect)))
-	guarded := s.o.protect(mux)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
-			rpc.ServeHTTP(w, r)
-			return
-		}
-		guarded.ServeHTTP(w, r)
-	})
+	mux.Handle(authz.Known, "/", http.HandlerFunc(s.redirect))
+	return mux
 }
 
 // redirect sends requests for PD's HTTP interface to the leader.

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	pdhttp "github.com/tikv/pd/client/http"
 
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/server/authz"
 	"github.com/scree-db/scree/server/pd"
@@ -71,11 +72,11 @@ func TestInstructionsSurviveLeaderChange(t *testing.T) {
 	require.Equal(t, 3, lead().Config().MaxReplicas)
 }
 
-func startWithStores(t *testing.T, guard *authz.Guard) *pd.Server {
+func startWithStores(t *testing.T, guard *authz.Guard, secure *certificate.Mutual) *pd.Server {
 	ctx := context.Background()
 	s, err := pd.Start(ctx, pd.Options{
 		Config: pd.Config{Process: replicasProcess{http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}},
-		Dir:    t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0", Guard: guard,
+		Dir:    t.TempDir(), ClientAddr: "127.0.0.1:0", PeerAddr: "127.0.0.1:0", Guard: guard, TLS: secure,
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
@@ -85,7 +86,7 @@ func startWithStores(t *testing.T, guard *authz.Guard) *pd.Server {
 }
 
 func TestSchedulingWithPDsClient(t *testing.T) {
-	ctx, s := context.Background(), startWithStores(t, nil)
+	ctx, s := context.Background(), startWithStores(t, nil, nil)
 	client := pdhttp.NewClient("test", []string{s.Addr()})
 	require.NotNil(t, client)
 	defer client.Close()
@@ -116,19 +117,26 @@ func TestAdministrativeRoutes(t *testing.T) {
 		{Name: "reader", TokenSHA256: hash("reader")}, {Name: "admin", TokenSHA256: hash("admin"), Admin: true},
 	}}, nil, slog.New(slog.DiscardHandler))
 	require.NoError(t, err)
-	s := startWithStores(t, guard)
+	dir := t.TempDir()
+	require.NoError(t, certificate.NewSecret().Write(dir))
+	secure, err := certificate.OpenMember(dir, nil, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	s := startWithStores(t, guard, secure)
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: secure.Client()}} // a token overrides the certificate
 	ask := func(token, route, body string) (int, string) {
 		method, path, _ := strings.Cut(route, " ")
-		req, err := http.NewRequest(method, "http://"+s.Addr()+"/pd/api/"+path, strings.NewReader(body))
+		req, err := http.NewRequest(method, "https://"+s.Addr()+"/pd/api/"+path, strings.NewReader(body))
 		require.NoError(t, err)
 		req.Header.Set("Authorization", "Bearer "+token)
-		resp, err := http.DefaultClient.Do(req)
+		resp, err := client.Do(req)
 		require.NoError(t, err)
 		defer resp.Body.Close()
 		text, err := io.ReadAll(resp.Body)
 		require.NoError(t, err)
 		return resp.StatusCode, string(text)
 	}
+	code, answer := ask("stranger", "GET v2/ready", "")
+	require.Equal(t, []any{http.StatusOK, "ready\n"}, []any{code, answer})
 	const evict = "v1/scheduler-config/evict-leader-scheduler/"
 	for _, c := range []struct {
 		route, body string
@@ -136,7 +144,6 @@ func TestAdministrativeRoutes(t *testing.T) {
 		status      int
 		text        string
 	}{
-		{"GET v2/ready", "", false, 200, "ready"},
 		{"GET v1/operators", "", false, 200, "[]"},
 		{"GET v1/operators/1", "", false, 404, "operator not found"},
 		{"POST v1/checker/merge", `{"delay": 9000000000000000000}`, true, 200, "successfully"},

@@ -62,8 +62,21 @@ func (c *Core) upgrade(ctx context.Context, drivers []pdclient.Blocker) (pdclien
 		return u, nil
 	}
 	gateways, err := c.olderGateways(ctx)
-	u.Inactive, u.Blockers = feature.Names(v, u.Latest), slices.Concat(drivers, c.olderStores(), gateways)
+	if err != nil {
+		return u, err
+	}
+	open, err := c.openProcesses(ctx)
+	u.Inactive, u.Blockers = feature.Names(v, u.Latest), slices.Concat(drivers, c.olderStores(), gateways, open)
 	return u, err
+}
+
+// openProcesses returns the processes that would not start again after a finalization.
+func (c *Core) openProcesses(ctx context.Context) (open []pdclient.Blocker, err error) {
+	pairs, err := c.state.Load(ctx, pdclient.OpenProcesses)
+	for _, p := range pairs {
+		open = append(open, pdclient.Blocker{Process: "process", Address: string(p.Value), Reason: admitsEverybody})
+	}
+	return open, err
 }
 
 // FinalizeUpgrade raises the cluster version to that of this release. It fails while a member may run an earlier release.
@@ -77,8 +90,11 @@ func (c *Core) FinalizeUpgrade(ctx context.Context, drivers []pdclient.Blocker) 
 		return u, err
 	}
 	if len(u.Blockers) > 0 {
-		return u, fmt.Errorf("cannot finalize the upgrade to %s: %s. Upgrade or remove these processes first",
-			u.Latest, joinBlockers(u.Blockers))
+		advice := "Upgrade or remove these processes first"
+		if u.Blockers[0].Reason == admitsEverybody { // these come last
+			advice = "Stop all processes and start them with the same secret in SCREE_SECRET, or restart each with --insecure"
+		}
+		return u, fmt.Errorf("cannot finalize the upgrade to %s: %s. %s", u.Latest, joinBlockers(u.Blockers), advice)
 	}
 	if err := c.raiseVersion(ctx, u.Latest); err != nil {
 		return u, err
@@ -97,6 +113,7 @@ func joinBlockers(list []pdclient.Blocker) string {
 
 const (
 	runsOlderRelease = "runs an earlier release"
+	admitsEverybody  = "admits everybody"
 	releaseUnknown   = "does not answer, so its release is unknown"
 )
 

@@ -3,7 +3,6 @@ package pd
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -43,9 +42,9 @@ func (s *Server) clocks() Clock {
 }
 
 // handleClock adds the route at which other processes compare their clocks with this one's.
-func (o *Options) handleClock(mux *http.ServeMux) {
+func (o *Options) handleClock(mux *authz.Mux) {
 	if o.Clock != nil {
-		mux.Handle("POST "+clusterclock.Path, o.Guard.Handler(authz.Member, o.Clock))
+		mux.Handle(authz.Member, "POST "+clusterclock.Path, o.Clock)
 	}
 }
 

@@ -19,7 +19,6 @@ import (
 	"github.com/scree-db/scree/server/hotspot"
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
-	"github.com/scree-db/scree/sql-gateway/sqlserver"
 	"github.com/scree-db/scree/storage/engine"
 )
 
@@ -188,7 +187,7 @@ func DefaultConfig() Config {
 		ConsoleHosts: []string{},
 		Server:       serverConfig{Labels: map[string]string{}, SnapIOMaxBytesPerSec: 100 << 20},
 		Security: securityConfig{
-			CertAllowedCN: []string{}, Clients: []authz.Client{}, Encryption: defaultEncryption(), InsecureListen: sqlserver.ListenWarn,
+			CertAllowedCN: []string{}, Clients: []authz.Client{}, Encryption: defaultEncryption(),
 			S3Endpoints: []string{}, S3RestrictEndpoints: true,
 		},
 		Storage: storageConfig{

@@ -42,8 +42,8 @@ func TestConfigRegionSizes(t *testing.T) {
 // What is wrong is named by its key.
 func TestConfigRefusals(t *testing.T) {
 	for text, names := range map[string]string{
-		"[security]\nclients = [{name = \"a\"}]":      "cert-allowed-cn",
-		"[security]\ncert-allowed-cn = [\"a\"]":       "security.cluster-ssl-ca",
+		"[security]\nclients = [{name = \"\"}]":       "security.clients",
+		"[security]\ninsecure-listen = \"allow\"":     "unknown key security.insecure-listen",
 		"[security]\ns3-endpoints = [\"ftp://x\"]":    "security.s3-endpoints",
 		"[proxy-protocol]\nnetworks = \"::1,*\"":      `proxy-protocol.networks "*"`,
 		`storse = 3`:                                  "unknown key storse",

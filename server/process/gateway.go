@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"slices"
 	"strconv"
 	"time"
 
@@ -47,7 +46,7 @@ const sharedRegionStores = 3
 
 // startGateway serves MySQL and HTTP for a cluster.
 func startGateway(
-	cluster *node.Cluster, c Config, build Build, admin adminPages, secure *certificate.Mutual, log *slog.Logger,
+	cluster *node.Cluster, c Config, build Build, admin adminPages, p protection, log *slog.Logger,
 ) (*gateway, error) {
 	encryption, err := c.Security.tls(log)
 	if err != nil {
@@ -75,10 +74,10 @@ func startGateway(
 	}
 	served, err := sqlgateway.Start(cluster, sqlserver.Config{
 		Addr: c.addr(MySQLPort), AdvertiseAddr: c.advertised(MySQLPort), Version: "v" + build.Version, Logger: log, GatewayID: c.gatewayID(),
-		StatusAddr: c.advertised(gatewayStatusPort), Revision: build.Revision, Instances: instances.New(cluster.PD(), secure),
+		StatusAddr: c.advertised(gatewayStatusPort), Revision: build.Revision, Instances: instances.New(cluster.PD(), p.tls),
 		Compatibility: c.compatibility(), ServerVersion: c.ServerVersion,
 		TLS: encryption, AutoTLS: generated, Proxies: proxies,
-		SkipGrantTables: c.Security.SkipGrantTable, InsecureListen: c.Security.InsecureListen,
+		SkipGrantTables: c.Security.SkipGrantTable, Insecure: p.insecure, IsOwnAddress: isOwnAddress,
 		SlowLog: c.Log.slowLog(c.DataDir), SlowAfter: time.Duration(c.Log.SlowThreshold), Audit: audited,
 		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket, S3: c.Security.s3Policy(),
 		SharedRegionStores: sharedRegionStores, History: admin.online.activity.recorder.Load(),
@@ -92,7 +91,7 @@ func startGateway(
 	}
 	admin.online.activity.peers.Store(served.SQL.Gateway().Peers)
 	g := &gateway{Gateway: served, build: build, admin: admin, cluster: cluster}
-	if err := g.startDoors(c, cluster.Spill(), secure, log); err != nil {
+	if err := g.startDoors(c, cluster.Spill(), p.tls, log); err != nil {
 		return nil, errors.Join(err, g.Close())
 	}
 	return g, nil
@@ -171,12 +170,4 @@ func (c *Config) gatewayID() string {
 		host = "unknown" // the address tells gateways of one machine apart
 	}
 	return host + "/" + c.addr(MySQLPort)
-}
-
-// warnings returns what the operator has to know about a gateway that has just started. g may be nil.
-func (g *gateway) warnings() []string {
-	if g == nil {
-		return nil
-	}
-	return slices.DeleteFunc([]string{g.SQL.Exposure(), g.SQL.IgnoredSettings()}, func(text string) bool { return text == "" })
 }

@@ -70,8 +70,7 @@ func typesOf(key string) []string {
 	case hasPrefix("stores", "server.", "storage.", "raft.", "coprocessor.", "columnar."):
 		return []string{setting.Store}
 	case hasPrefix("compatibility", "server-version", "default-collations", "graceful-wait", "log-bin", "socket", "flight-sql",
-		"log.slow-", "log.audit-", "security.ssl-", "security.skip-grant-table", "security.insecure-listen",
-		"proxy-protocol."):
+		"log.slow-", "log.audit-", "security.ssl-", "security.skip-grant-table", "proxy-protocol."):
 		return []string{setting.Gateway}
 	}
 	return instanceTypes

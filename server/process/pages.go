@@ -36,7 +36,7 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 	if err != nil {
 		return err
 	}
-	guard, err := authz.New(c.Security.access(), nil, log)
+	guard, err := authz.New(g.cluster.Access(), nil, log)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -23,7 +24,6 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/logfile"
-	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/internal/net/zaplog"
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/raftstore"
@@ -78,10 +78,15 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	options := c.cluster(o.Roles, o.Build, settings.startLimit, log)
 	options.PD.Process, options.AdminPages = settings.pages(setting.PD), settings.pages(setting.Store)
 	options.Lock, options.Keys, options.MasterKey = dir.lock, dir.keys, c.Security.Encryption.MasterKey.load
-	if options.TLS, err = c.Security.mutual(log); err != nil {
+	protected, err := c.protect(starting, o.Roles, log)
+	if err == nil && !protected.leftOpen && !c.hasData() && o.Roles.PD && len(c.otherDrivers(o.Roles)) == 0 {
+		err = c.markClosed() // it founds a cluster, which has no version until its first store starts
+	}
+	if err != nil {
 		return err
 	}
-	options.Access, options.Plans, options.Functions = c.Security.access(), sqlgateway.CompilePlans, sqlgateway.Functions
+	protected.apply(&c, &options)
+	options.Plans, options.Functions = sqlgateway.CompilePlans, sqlgateway.Functions
 	options.Backfill, options.Files = sqlgateway.ServeBackfill, sqlgateway.ScanFiles
 	options.Hosts = c.names()
 	options.BackupLocations = backuptask.Locations{Dir: c.SecureFilePriv, S3: c.Security.s3Policy()}
@@ -91,6 +96,11 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
+	stopFollowing, err := c.followUpgrade(protected, cluster, log)
+	if err != nil {
+		return err
+	}
+	defer stopFollowing()
 	if o.Roles == (Roles{PD: true}) { // stores and gateways show the clock on their own pages
 		if err := prometheus.Register(cluster.Clock()); err != nil {
 			return err
@@ -112,7 +122,7 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		}
 		gracefulWait.Store(int64(c.GracefulWait))
 		front, err = startAfterRestore(ctx, cluster, o.Roles, func() (*gateway, error) {
-			return startGateway(cluster, c, o.Build, settings.pages(setting.Gateway), options.TLS, log)
+			return startGateway(cluster, c, o.Build, settings.pages(setting.Gateway), protected, log)
 		})
 		if err != nil {
 			return err
@@ -120,17 +130,20 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 		defer func() { err = errors.Join(err, front.Close()) }()
 	}
 	ready := time.Since(begin)
-	warnings := front.warnings()
+	var warning string
+	if front != nil {
+		warning = front.SQL.IgnoredSettings()
+	}
 	if o.Prepare != nil {
 		if err := o.Prepare(ctx, front.SQL.Addr().(*net.TCPAddr)); err != nil {
 			return err
 		}
 	}
-	if err := greet(o.Out, cluster, front, options.TLS, ready); err != nil {
+	if err := greet(o.Out, cluster, front, protected, ready); err != nil {
 		log.Warn("nobody reads what this process prints", "err", err)
 	}
 	notifySystemd(daemon.SdNotifyReady, log)
-	for _, warning := range warnings {
+	if warning != "" {
 		fmt.Fprintln(os.Stderr, "scree: WARNING:", warning)
 	}
 	if o.Foreground != nil {
@@ -167,6 +180,7 @@ func startCluster(ctx context.Context, o node.ClusterOptions) (*node.Cluster, er
 	}
 	defer notice.stop()
 	o.Waiting = notice.change
+	defer reportMismatch(ctx, o.TLS, slices.Concat(o.JoinPD, o.PDAddrs), o.Logger)()
 	return node.StartCluster(ctx, o)
 }
 
@@ -180,7 +194,8 @@ func waitServing(ctx context.Context, cluster *node.Cluster) error {
 }
 
 // greet prints how to use what runs; front is nil if that has no SQL.
-func greet(out io.Writer, cluster *node.Cluster, front *gateway, secure *certificate.Mutual, ready time.Duration) error {
+func greet(out io.Writer, cluster *node.Cluster, front *gateway, p protection, ready time.Duration) error {
+	secure := p.tls
 	var text []byte
 	line := func(label, format string, args ...any) {
 		text = fmt.Appendf(text, "%-18s%s\n", label+":", fmt.Sprintf(format, args...))
@@ -192,6 +207,10 @@ func greet(out io.Writer, cluster *node.Cluster, front *gateway, secure *certifi
 			return err
 		}
 		line("Connect", "mysql --host %s --port %s -u root", host, port)
+		if p.tls != nil && !p.insecure && front.SQL.Gateway().Catalog.Accounts().OpenRoot(host) != nil {
+			line("Other machines", `are refused until root has a password: scree sql --host %s --port %s -e "%s"`,
+				host, port, "ALTER USER root IDENTIFIED BY '...'")
+		}
 		line("Console", "%s://%s/", secure.Scheme(), dialled(front.pages[1].Addr()))
 		if front.flight != nil {
 			line("Flight SQL", "grpc://%s", dialled(front.flight.Addr().String()))
@@ -209,6 +228,9 @@ func greet(out io.Writer, cluster *node.Cluster, front *gateway, secure *certifi
 	line("PD (TiKV client)", "%s", cluster.PDAddr())
 	if v := cluster.PD().Features().Version(); v != 0 && v < feature.Latest() {
 		line("Upgrade", "the cluster has version %s; to activate %s, %s", v, feature.Latest(), feature.FinalizeHint)
+	}
+	if p.secret != "" {
+		line("Secret", "in %s", p.secret)
 	}
 	line("Data directory", "%s", cluster.Dir())
 	line("Stop", "Ctrl-C, or kill %d", os.Getpid())

@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/authz"
-	"github.com/scree-db/scree/sql-gateway/sqlserver"
 )
 
 // securityConfig is the [security] section. It uses TiDB's key names where they exist.
@@ -27,14 +25,14 @@ type securityConfig struct {
 	ClusterSSLCert string `toml:"cluster-ssl-cert"`
 	ClusterSSLKey  string `toml:"cluster-ssl-key"`
 	// CertAllowedCN lists the certificate common names with full access to the store and placement driver ports, as in TiKV. An
-	// empty list allows all names.
+	// empty list stands for the name of the process's own certificate.
 	CertAllowedCN []string `toml:"cert-allowed-cn"`
 	// Clients lists the certificates with restricted access.
 	Clients []authz.Client `toml:"clients"`
 	// SkipGrantTable accepts local connections without a password and rejects remote ones.
 	SkipGrantTable bool `toml:"skip-grant-table"`
-	// InsecureListen is the policy when accounts without a password can connect from other hosts: refuse, warn or allow.
-	InsecureListen string `toml:"insecure-listen"`
+	// Insecure lets a process run without a secret although other machines reach it, and admits their logins without a password.
+	Insecure bool `toml:"insecure"`
 	// S3Endpoints lists the endpoints, besides the default one, that statements may name.
 	S3Endpoints []string `toml:"s3-endpoints"`
 	// S3RestrictEndpoints refuses all other endpoints, even in URLs that have their own keys.
@@ -45,15 +43,8 @@ func (c *securityConfig) s3Policy() objectstore.Policy {
 	return objectstore.Policy{Endpoints: c.S3Endpoints, AllowUnlisted: !c.S3RestrictEndpoints}
 }
 
-// insecureListen lists the valid values of security.insecure-listen.
-var insecureListen = []string{sqlserver.ListenRefuse, sqlserver.ListenWarn, sqlserver.ListenAllow}
-
 func (c *securityConfig) check() error {
 	var errs []error
-	if !slices.Contains(insecureListen, c.InsecureListen) {
-		errs = append(errs, fmt.Errorf("unknown security.insecure-listen %q: want %s",
-			c.InsecureListen, strings.Join(insecureListen, ", ")))
-	}
 	if (c.SSLCert == "") != (c.SSLKey == "") {
 		errs = append(errs, errors.New("security.ssl-cert and security.ssl-key must be set together"))
 	}
@@ -69,21 +60,26 @@ func (c *securityConfig) check() error {
 	if err := c.s3Policy().Check(); err != nil {
 		errs = append(errs, fmt.Errorf("security.s3-endpoints: %w", err))
 	}
-	if len(c.CertAllowedCN)+len(c.Clients) > 0 && c.ClusterSSLCA == "" {
-		errs = append(errs, errors.New("security.cert-allowed-cn and security.clients need security.cluster-ssl-ca"))
-	}
-	if _, err := authz.New(c.access(), nil, nil); err != nil {
+	if _, err := authz.New(c.access(true), nil, nil); err != nil {
 		errs = append(errs, fmt.Errorf("security.clients: %w", err))
 	}
 	return errors.Join(errs...)
 }
 
-// access returns the authorization rules for the store, placement driver and HTTP ports.
-func (c *securityConfig) access() authz.Config {
-	return authz.Config{AllowedCN: c.CertAllowedCN, Clients: c.Clients}
+// hasRules reports whether the section names certificates, which need TLS.
+func (c *securityConfig) hasRules() bool { return len(c.CertAllowedCN)+len(c.Clients) > 0 }
+
+// access returns the authorization rules for the store, placement driver and HTTP ports. bySecret is set if the members sign their
+// own certificates.
+func (c *securityConfig) access(bySecret bool) authz.Config {
+	members := c.CertAllowedCN
+	if bySecret {
+		members = append(slices.Clone(members), certificate.MemberName)
+	}
+	return authz.Config{AllowedCN: members, Clients: c.Clients}
 }
 
-// mutual loads the mutual TLS configuration for connections between processes. It returns nil if no certificate is configured.
+// mutual loads the mutual TLS configuration for connections between processes.
 func (c *securityConfig) mutual(log *slog.Logger) (*certificate.Mutual, error) {
 	m, err := certificate.OpenMutual(certificate.Files{CA: c.ClusterSSLCA, Cert: c.ClusterSSLCert, Key: c.ClusterSSLKey}, log)
 	if err != nil {

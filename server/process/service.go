@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -55,8 +57,10 @@ func notifySystemd(state string, log *slog.Logger) {
 	}
 }
 
-// startEnvironment is the environment before IgnoreProxies changes it. Master key commands run with it.
-var startEnvironment = os.Environ()
+// startEnvironment is the environment before IgnoreProxies changes it, without the secret. Master key commands run with it.
+var startEnvironment = slices.DeleteFunc(os.Environ(), func(v string) bool {
+	return strings.HasPrefix(v, certificate.SecretVariable+"=")
+})
 
 // IgnoreProxies sets NO_PROXY so that all connections are direct. Cluster traffic must not go through the HTTP proxies that the
 // environment configures. Package objectstore has read the original values by then, so S3 requests still use them.

@@ -33,6 +33,7 @@ type Options struct {
 	// Status gives the document of /status.
 	Status func() any
 	// Stopping has /status answer with 503, for load balancers to send new clients elsewhere; nil: it never does.
+	// With it, /status is public.
 	Stopping func() bool
 	// Ready returns the reason why /ready must answer with 503, or nil if the process serves and has caught up. If Ready is nil,
 	// there is no such path.
@@ -45,7 +46,7 @@ type Options struct {
 	Metrics []prometheus.Collector
 	// Registry has /metrics show what is in the process's registry, too: libraries' and the placement driver's.
 	Registry bool
-	// Handlers are further paths, for all clients that Guard knows.
+	// Handlers are further paths, which authenticate their clients themselves.
 	Handlers map[string]http.Handler
 	// Hosts are the names of the process; see package crosssite.
 	Hosts []string
@@ -58,6 +59,7 @@ type Options struct {
 // Server runs until Close.
 type Server struct {
 	http *http.Server
+	mux  *authz.Mux
 	addr string
 	done chan struct{}
 }
@@ -78,7 +80,11 @@ func Start(o Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("status server: %w", err)
 	}
-	if secure := o.TLS.Server(); secure != nil {
+	secure := o.TLS.PublicServer()
+	if o.Guard == nil {
+		secure = o.TLS.Server()
+	}
+	if secure != nil {
 		l = tls.NewListener(l, secure)
 	}
 	s := &Server{
@@ -86,7 +92,7 @@ func Start(o Options) (*Server, error) {
 			Handler: crosssite.NewGuard(o.Hosts...).Protect(mux), ReadHeaderTimeout: 10 * time.Second,
 			ErrorLog: slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
 		},
-		addr: l.Addr().String(), done: make(chan struct{}),
+		mux: mux, addr: l.Addr().String(), done: make(chan struct{}),
 	}
 	go func() {
 		defer close(s.done)
@@ -100,6 +106,9 @@ func Start(o Options) (*Server, error) {
 // Addr is the address that it listens on.
 func (s *Server) Addr() string { return s.addr }
 
+// Routes returns the rules of the server's routes.
+func (s *Server) Routes() map[string]authz.Need { return s.mux.Routes() }
+
 // Close stops serving.
 func (s *Server) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeGrace)
@@ -112,15 +121,19 @@ func (s *Server) Close() error {
 	return err
 }
 
-func newMux(o Options) (*http.ServeMux, error) {
+func newMux(o Options) (*authz.Mux, error) {
 	metrics, err := metricsHandler(o)
 	if err != nil {
 		return nil, err
 	}
-	mux := http.NewServeMux()
-	handle := func(need authz.Need, pattern string, h http.Handler) { mux.Handle(pattern, o.Guard.Handler(need, h)) }
-	handle(authz.Known, "GET /metrics", metrics)
-	handle(authz.Known, "GET /status", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	mux := o.Guard.NewMux()
+	handle := mux.Handle
+	handle(authz.Public, "GET /metrics", metrics)
+	statusNeed := authz.Known
+	if o.Stopping != nil {
+		statusNeed = authz.Public
+	}
+	handle(statusNeed, "GET /status", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		if o.Stopping != nil && o.Stopping() {
 			w.WriteHeader(http.StatusServiceUnavailable)
@@ -137,9 +150,9 @@ func newMux(o Options) (*http.ServeMux, error) {
 	handle(authz.Admin, "GET /debug/pprof/symbol", http.HandlerFunc(pprof.Symbol))
 	handle(authz.Admin, "GET /debug/pprof/trace", http.HandlerFunc(pprof.Trace))
 	if o.Ready != nil {
-		handle(authz.Known, "GET /ready", readyHandler(o.Ready))
+		handle(authz.Public, "GET /ready", readyHandler(o.Ready))
 	}
-	o.StopCheck.Register(mux, o.Guard)
+	o.StopCheck.Register(mux)
 	if o.Admin != nil {
 		for _, pattern := range []string{
 			"GET /config", "GET /config/items", "POST /config/reload", "GET /debug/log", "GET /debug/history",
@@ -148,7 +161,7 @@ func newMux(o Options) (*http.ServeMux, error) {
 		}
 	}
 	for path, h := range o.Handlers {
-		handle(authz.Known, path, h)
+		handle(authz.Public, path, h)
 	}
 	return mux, nil
 }

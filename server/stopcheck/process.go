@@ -89,9 +89,9 @@ func (p *Process) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // Register adds the routes of Path to a mux. A nil Process adds none.
-func (p *Process) Register(mux *http.ServeMux, guard *authz.Guard) {
+func (p *Process) Register(mux *authz.Mux) {
 	if p != nil {
-		mux.Handle("GET "+Path, guard.Handler(authz.Known, p))
-		mux.Handle("POST "+Path, guard.Handler(authz.Admin, p))
+		mux.Handle(authz.Known, "GET "+Path, p)
+		mux.Handle(authz.Admin, "POST "+Path, p)
 	}
 }

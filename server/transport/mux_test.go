@@ -34,7 +34,7 @@ func TestMultiplexedAppends(t *testing.T) {
 	multiplexed := mux.NewServer(mux.ServerOptions{})
 	defer multiplexed.Close()
 	bind(overMux, nil).RegisterMux(multiplexed)
-	creds := multiplexed.Credentials(insecure.NewCredentials(), func(*tls.ConnectionState) error { return nil })
+	creds := multiplexed.Credentials(insecure.NewCredentials(), func(net.Conn, *tls.ConnectionState) error { return nil })
 	server := grpc.NewServer(append(channel.ServerOptions(), grpc.Creds(creds))...)
 	defer server.Stop()
 	tikvpb.RegisterTikvServer(server, service{t: bind(overGRPC, nil)})

@@ -88,8 +88,10 @@ type Config struct {
 	Proxies []netip.Prefix
 	// SkipGrantTables admits only clients on this machine, and gives them all privileges.
 	SkipGrantTables bool
-	// InsecureListen says what happens if users without a password can connect from other machines; empty is ListenWarn.
-	InsecureListen string
+	// Insecure admits clients on other machines while their account, or root, has no password.
+	Insecure bool
+	// IsOwnAddress reports whether a client with an address is on this machine. If it is nil, only those on loopback are.
+	IsOwnAddress func(net.IP) bool
 	// Cluster knows of stores and regions, for the tables about them; nil: those are empty.
 	Cluster infoschema.Cluster
 	// Instances reaches the processes of the cluster. If it is nil, SHOW CONFIG and SET CONFIG are not supported.

@@ -120,12 +120,6 @@ func (s *Server) listen() (err error) {
 	if s.listeners.main != nil {
 		return nil
 	}
-	if s.exposure, err = checkExposure(s.cfg, s.gw.Catalog.Accounts()); err != nil {
-		return err
-	}
-	if s.exposure != "" {
-		s.gw.Log.Error(s.exposure)
-	}
 	if s.listeners.main, err = net.Listen("tcp", s.cfg.Addr); err != nil {
 		return fmt.Errorf("listen for MySQL clients: %w", err)
 	}

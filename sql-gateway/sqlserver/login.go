@@ -102,8 +102,8 @@ func (b backend) login(ctx context.Context, l *wire.Login) error {
 	return b.checkAccount(a, l)
 }
 
-// checkAccount checks the account of a client whose password is correct: TLS requirements, account lock, password expiry and the
-// hourly connection quota.
+// checkAccount checks the account of a client whose password is correct: TLS requirements, account lock, password expiry,
+// its machine and the hourly connection quota.
 func (b backend) checkAccount(a *account.Account, l *wire.Login) error {
 	switch {
 	case !a.Require.Met(l.TLS):
@@ -112,6 +112,9 @@ func (b backend) checkAccount(a *account.Account, l *wire.Login) error {
 		return sqlerr.Errorf(codeAccountLocked, "Access denied for user '%s'@'%s'. Account is locked.", a.User, l.Host)
 	case !l.HandlesExpired && a.PasswordExpired(b.gw.Clock.Now(), b.gw.Globals.Int("default_password_lifetime")):
 		return mysql.NewErr(mysql.ErrMustChangePasswordLogin)
+	}
+	if err := b.checkRemote(a, l); err != nil {
+		return err
 	}
 	return b.gw.Quotas.Use(a, time.Now(), 1, 0, 0)
 }

@@ -54,7 +54,6 @@ type Server struct {
 	lease     *liveness.Lease
 	listeners listeners
 	jobs      *jobs.Jobs
-	exposure  string   // see Exposure
 	sessions  sync.Map // *session.Session by connection ID; see Administer
 	// interrupted is cancelled before the context of the gateway's tasks, when shutdown interrupts the remaining statements.
 	// Another gateway then takes over a running ALTER TABLE.

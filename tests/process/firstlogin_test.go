@@ -56,6 +56,7 @@ func TestFirstLogin(t *testing.T) {
 	require.NoError(t, os.WriteFile(config, []byte(settings), 0o600))
 	join := c.addr(2379, 0) + "," + c.addr(2379, 1) + "," + c.addr(2379, 2)
 	c.flags = []string{"--config", config, "--join", join}
+	c.prepare = func(_ int, cmd *exec.Cmd) { cmd.Env = append(cmd.Env, "SCREE_SECRET="+strings.Repeat("5", 64)) }
 	nodes := []*process{c.launch(0), c.launch(1), c.launch(2)}
 	c.await(nodes...)
 	root := nodes[0].open(t)

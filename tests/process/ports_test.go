@@ -283,17 +283,17 @@ func TestPorts(t *testing.T) {
 
 // checkHTTP requests pages from the HTTP ports as each client.
 func (s *secureCluster) checkHTTP(t *testing.T, clients []string) {
-	closed := " closed closed closed closed"
+	const guarded, public = " 401 closed closed 401 closed", "200 200 200 200 200 200 closed closed 200 closed"
 	for _, c := range []struct {
 		port       int
 		path, want string
 	}{
-		{2379, "/pd/api/v1/stores", "200 200 200 200 200 401" + closed},
-		{2379, "/pd/api/v1/regions", "200 403 200 403 403 401" + closed},
-		{20180, "/metrics", "200 200 200 200 200 401" + closed},
-		{20180, "/debug/pprof/cmdline", "200 403 200 403 403 401" + closed},
-		{10080, "/metrics", "200 200 200 200 200 401" + closed},
-		{12321, "/", "200 200 200 200 200 401" + closed},
+		{2379, "/pd/api/v1/stores", "200 200 200 200 200" + guarded},
+		{2379, "/pd/api/v1/regions", "200 403 200 403 403" + guarded},
+		{20180, "/metrics", public},
+		{20180, "/debug/pprof/cmdline", "200 403 200 403 403" + guarded},
+		{10080, "/metrics", public},
+		{12321, "/", public},
 	} {
 		var got []string
 		for _, who := range clients {

@@ -38,14 +38,25 @@ func buildRelease(t *testing.T, commit string) string {
 	return out
 }
 
+// buildLastRelease is buildRelease for the release from which a rolling upgrade works.
+func buildLastRelease(t *testing.T) string {
+	commits := releases(t)
+	return buildRelease(t, commits[len(commits)-1])
+}
+
+// releases returns the commits of all releases, the oldest first.
+func releases(t *testing.T) []string {
+	text, err := os.ReadFile("testdata/releases")
+	require.NoError(t, err)
+	return strings.Fields(string(text))
+}
+
 // TestReleases performs the rolling upgrade of docs/operating/upgrade.md from the last release, with DML and DDL at both gateways
 // after each step. It then returns to that release, upgrades again and finalizes. A client writes throughout.
 // SCREE_ALL_RELEASES=1 adds the upgrade by a full stop from every other release.
 func TestReleases(t *testing.T) {
 	parallel(t, heavy, 80)
-	text, err := os.ReadFile("testdata/releases")
-	require.NoError(t, err)
-	commits := strings.Fields(string(text))
+	commits := releases(t)
 	for i, commit := range commits {
 		run := (*upgrade).roll
 		if i < len(commits)-1 {

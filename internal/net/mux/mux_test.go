@@ -66,7 +66,7 @@ func newTestServer(t *testing.T, o ServerOptions) (s *Server, started, canceled 
 func listen(t *testing.T, s *Server, secure *certificate.Mutual) (addr string) {
 	creds := secure.Credentials()
 	if s != nil {
-		creds = s.Credentials(creds, func(state *tls.ConnectionState) error {
+		creds = s.Credentials(creds, func(_ net.Conn, state *tls.ConnectionState) error {
 			if state != nil && state.PeerCertificates[0].Subject.CommonName != "member" {
 				return errors.New("not a member")
 			}

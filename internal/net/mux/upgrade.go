@@ -68,7 +68,7 @@ func (s *Server) accept(conn net.Conn, sock *socket) error {
 // Credentials wraps the transport credentials of a gRPC server, so that connections that start with an upgrade request go to s.
 // authorize decides who may connect; the state is nil for plaintext.
 func (s *Server) Credentials(
-	inner credentials.TransportCredentials, authorize func(*tls.ConnectionState) error,
+	inner credentials.TransportCredentials, authorize func(net.Conn, *tls.ConnectionState) error,
 ) credentials.TransportCredentials {
 	return &dispatcher{inner, s, authorize}
 }
@@ -76,7 +76,7 @@ func (s *Server) Credentials(
 type dispatcher struct {
 	credentials.TransportCredentials
 	server    *Server
-	authorize func(*tls.ConnectionState) error
+	authorize func(net.Conn, *tls.ConnectionState) error
 }
 
 // Clone implements credentials.TransportCredentials.
@@ -109,7 +109,7 @@ func (d *dispatcher) ServerHandshake(tcp net.Conn) (net.Conn, credentials.AuthIn
 	if secure, ok := info.(credentials.TLSInfo); ok {
 		state = &secure.State
 	}
-	if err := d.authorize(state); err != nil {
+	if err := d.authorize(tcp, state); err != nil {
 		return nil, nil, refuse(conn, http.StatusForbidden, err)
 	}
 	if err := d.server.checkUpgrade(r); err != nil {

@@ -159,9 +159,12 @@ func (g *Grants) database(pattern string) *DatabaseGrant {
 	return nil
 }
 
+// RootUser is the name of the first account of a cluster.
+const RootUser = "root"
+
 // Root returns the initial user of a new cluster, which has all privileges.
 func Root(password string) *Account {
-	a := &Account{Name: Name{"root", AnyHost}, Plugin: mysql.AuthCachingSha2Password}
+	a := &Account{Name: Name{RootUser, AnyHost}, Plugin: mysql.AuthCachingSha2Password}
 	if password != "" {
 		a.Hash = HashPassword(a.Plugin, password)
 	}

@@ -175,9 +175,3 @@ func specificity(pattern string) int {
 
 // literal is the specificity of patterns without a wildcard.
 const literal = 1 << 16
-
-// IsRemote reports whether the account may match clients on other machines.
-func (n Name) IsRemote() bool {
-	addr, err := netip.ParseAddr(n.Host)
-	return n.Host != localhost && (err != nil || !addr.IsLoopback())
-}

@@ -114,6 +114,17 @@ func moreSpecific(a, b *Account) int {
 		cmp.Compare(a.Host, b.Host))
 }
 
+// OpenRoot returns the account as which a client logs in with the name root, if it needs no credentials for that; otherwise nil.
+func (s *Set) OpenRoot(client string) *Account {
+	if a := s.match(RootUser, client); a != nil && a.IsOpen() {
+		return a
+	}
+	return nil
+}
+
+// IsOpen reports whether a client needs neither a password nor a certificate to log in.
+func (a *Account) IsOpen() bool { return a.Hash == "" && !a.Locked && !a.Require.X509 }
+
 // Get returns the named account, or nil.
 func (s *Set) Get(name Name) *Account { return s.byName.Get(name) }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
+	"github.com/scree-db/scree/storage/kvclient"
 )
 
 // accountCache holds the users and roles of the cluster. Account changes increment the schema version, so a statement that changes
@@ -94,6 +95,31 @@ func patchAccounts(ctx context.Context, txn Txn, old *account.Set, version int64
 		changed[account.Name{User: name[0], Host: name[1]}] = list[i]
 	}
 	return old.With(version, changed), nil
+}
+
+// RootIsOpen reports whether every user of the machine can log in as root. It reads only the accounts of that name.
+func RootIsOpen(ctx context.Context, store Store) (bool, error) {
+	txn, err := store.Begin(ctx)
+	if err != nil {
+		return false, err
+	}
+	defer txn.Rollback()
+	version, err := getInt(ctx, txn, accountsVersionKey)
+	if err != nil || version == 0 {
+		return err == nil, err
+	}
+	var roots []*account.Account
+	keys := kvclient.KeyRange{Start: accountKey(account.Name{User: account.RootUser})}
+	keys.End = []byte(accountPrefix + account.RootUser + "\x01")
+	err = kvutil.Each(txn.Scan(ctx, keys, false), func(key, val []byte) error {
+		a := new(account.Account)
+		roots = append(roots, a)
+		return recordError(key, json.Unmarshal(val, a))
+	})
+	if err != nil {
+		return false, err
+	}
+	return account.NewSet(version, roots).OpenRoot("127.0.0.1") != nil, nil
 }
 
 // initialAccounts returns the accounts of a cluster that has not stored any: root only.
