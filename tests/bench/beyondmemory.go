@@ -31,7 +31,7 @@ func measureBeyondMemory(ctx context.Context, o *options, w io.Writer, dir strin
 	if err != nil {
 		return err
 	}
-	runs := []*beyondRun{{server: d.process, dir: d.dir, metrics: "http://" + d.storeStatusAddresses()[0] + "/metrics"}}
+	runs := []*beyondRun{{server: d.process, dir: d.dir, metrics: d.metricsURL(d.storeStatusAddresses()[0])}}
 	peerDir := filepath.Join(dir, "mariadb")
 	if peer := newMariaDB(o.mariadbd, peerDir, o.mariadbPortAt(0)); peer != nil {
 		peer.args = append(peer.args, fmt.Sprintf("--innodb-buffer-pool-size=%dM", o.beyond.memoryMiB), "--innodb-log-file-size=512M")

@@ -25,7 +25,7 @@ type clusterUsage struct {
 
 func (b *budgeted) usage(ctx context.Context) (u clusterUsage, err error) {
 	for _, address := range b.storeStatusAddresses() {
-		page, err := httpGet(ctx, "http://"+address+"/metrics")
+		page, err := httpGet(ctx, b.metricsURL(address))
 		if err != nil {
 			return u, err
 		}

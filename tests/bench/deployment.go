@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/tests/lib/ports"
 )
 
@@ -58,6 +60,7 @@ type deployment struct {
 	dir      string
 	offset   int
 	topology topology
+	secret   string // empty if the processes speak plain text
 	// newNode prepares the node with an index; only in the topology nodes.
 	newNode func(index int, name string) *process
 }
@@ -92,13 +95,18 @@ func deploymentIn(o *options, t topology, dir string, storeArgs ...string) (*dep
 	case playground:
 		d.process = member("playground", "Scree", offset, append([]string{noWait}, storeArgs...)...)
 	case nodes:
+		if !o.insecure { // as on several machines
+			d.secret = rand.Text() + rand.Text()
+		}
 		// The clients' node does not found the cluster, so the leaders have to follow them.
 		host, first := o.oltp.peerHost(), offset+pdPort
 		join := fmt.Sprintf("--join=%[1]s:%[2]d,%[1]s:%[3]d,%[1]s:%[4]d", host, first, first+nodeStep, first+2*nodeStep)
 		d.newNode = func(index int, name string) *process {
 			own, flags := offset+index*nodeStep, []string{noWait, join, "--labels=host=" + name, "--advertise-host=" + host}
 			node := member("node", name, own, append(flags, storeArgs...)...)
-			node.mysql = mysqlPort + own
+			if node.mysql = mysqlPort + own; d.secret != "" {
+				node.env = append(node.env, certificate.SecretVariable+"="+d.secret)
+			}
 			return node
 		}
 		d.gateways, d.process = []*process{d.newNode(0, "node1"), d.newNode(1, "node2")}, d.newNode(2, "Scree")
@@ -306,8 +314,26 @@ type ctlRow struct {
 	Leads   bool   `json:"leads"`
 }
 
+// ctlArgs begin a command of scree ctl.
+func (d *deployment) ctlArgs() []string {
+	args := []string{"ctl", "--pd=" + d.address(pdPort)}
+	if d.secret == "" {
+		return args
+	}
+	dir := filepath.Join(d.dir, d.label, "tls")
+	return append(args, "--ca-path="+dir+"/ca.pem", "--cert-path="+dir+"/member.pem", "--key-path="+dir+"/member.pem")
+}
+
+// metricsURL returns the URL of the metrics at a status address.
+func (d *deployment) metricsURL(address string) string {
+	if d.secret != "" {
+		return "https://" + address + "/metrics"
+	}
+	return "http://" + address + "/metrics"
+}
+
 func (d *deployment) ctl(ctx context.Context, args ...string) (rows []ctlRow, err error) {
-	out, err := command(ctx, runMax, d.binary, append([]string{"ctl", "--format=json", "--pd=" + d.address(pdPort)}, args...)...)
+	out, err := command(ctx, runMax, d.binary, slices.Concat(d.ctlArgs(), []string{"--format=json"}, args)...)
 	if err != nil {
 		return nil, err
 	}

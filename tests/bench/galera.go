@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/scree-db/scree/internal/net/certificate"
 )
 
 const (
@@ -23,6 +25,7 @@ type galera struct {
 	nodes            []*process
 	dirs             []string
 	replicationPorts []int
+	certificates     string // the directory; empty if the nodes speak plain text
 }
 
 // newGalera prepares a cluster under parent, or returns nil if MariaDB or Galera is not installed. Every node syncs each commit.
@@ -34,7 +37,12 @@ func newGalera(o *options, parent string) *galera {
 	for i := range ports {
 		ports[i] = o.mariadbPortAt(i)
 	}
-	g := new(galera)
+	g, secure := new(galera), ""
+	if !o.insecure {
+		g.certificates = filepath.Join(parent, "galera-tls")
+		secure = fmt.Sprintf(
+			";socket.ssl=YES;socket.ssl_ca=%[1]s/ca.pem;socket.ssl_cert=%[1]s/node.pem;socket.ssl_key=%[1]s/node-key.pem", g.certificates)
+	}
 	for i := range addresses {
 		addresses[i] = fmt.Sprintf("%s:%d", o.oltp.peerHost(), ports[i*galeraPorts+1])
 		g.replicationPorts = append(g.replicationPorts, ports[i*galeraPorts+1])
@@ -52,8 +60,8 @@ func newGalera(o *options, parent string) *galera {
 			"--wsrep-auto-increment-control=OFF", // sysbench expects consecutive IDs
 			"--wsrep-node-name="+filepath.Base(dir), "--wsrep-node-address="+address,
 			"--wsrep-cluster-address=gcomm://"+strings.Join(slices.Concat(addresses[:i], addresses[i+1:]), ","),
-			fmt.Sprintf("--wsrep-provider-options=gmcast.listen_addr=tcp://%s;ist.recv_addr=127.0.0.1:%d",
-				address, ports[i*galeraPorts+2]))
+			fmt.Sprintf("--wsrep-provider-options=gmcast.listen_addr=tcp://%s;ist.recv_addr=127.0.0.1:%d%s",
+				address, ports[i*galeraPorts+2], secure))
 		g.nodes, g.dirs = append(g.nodes, node), append(g.dirs, dir)
 	}
 	g.process = g.nodes[0]
@@ -69,7 +77,26 @@ func (g *galera) start() error {
 	return nil
 }
 
+// makeCertificates creates the certificate that all nodes share, unless an earlier cluster has.
+func (g *galera) makeCertificates() error {
+	if g.certificates == "" {
+		return nil
+	}
+	if err := os.MkdirAll(g.certificates, 0o700); err != nil {
+		return err
+	}
+	const validity = 30 * 24 * time.Hour
+	ca, made, err := certificate.OpenAuthority(g.certificates, validity, time.Now())
+	if made && err == nil {
+		_, _, err = ca.Make(g.certificates, "node", []string{"127.0.0.1"}, validity, time.Now())
+	}
+	return err
+}
+
 func (g *galera) startNodes() error {
+	if err := g.makeCertificates(); err != nil {
+		return err
+	}
 	first := *g.process
 	first.args = append(slices.Clone(first.args), "--wsrep-new-cluster")
 	if err := first.start(); err != nil {

@@ -42,6 +42,7 @@ type options struct {
 	bulkRows                int
 	topology                topology
 	portOffset, mariadbPort int
+	insecure                bool
 }
 
 func main() {
@@ -69,6 +70,7 @@ func main() {
 		"for -analytics, -oltp, -bulk, -ch, -vector and -shapes: playground, "+
 			"or production (placement driver, three stores and gateway; two gateways for -shapes); "+
 			"for -analytics, -oltp and -bulk also nodes (three)")
+	flag.BoolVar(&o.insecure, "insecure", false, "no TLS between nodes, neither Scree's nor Galera's")
 	flag.IntVar(&o.portOffset, "port-offset", 0, "of the cluster of -topology production; 0: a free one")
 	flag.IntVar(&o.mariadbPort, "mariadb-port", 0, "MariaDB's port, or the first of Galera's nine; 0: free ones")
 	o.views.register(flag.CommandLine)

@@ -42,7 +42,7 @@ type counts struct {
 
 func (r *meteredCluster) count(ctx context.Context) (c counts, err error) {
 	for _, port := range r.s.cluster.ports() {
-		page, err := httpGet(ctx, fmt.Sprintf("http://127.0.0.1:%d/metrics", port-mysqlPort+gatewayStatusPort))
+		page, err := httpGet(ctx, r.s.cluster.metricsURL(fmt.Sprint("127.0.0.1:", port-mysqlPort+gatewayStatusPort)))
 		if err != nil {
 			return c, err
 		}

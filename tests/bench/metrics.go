@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"net/http"
@@ -21,7 +22,7 @@ type metricSums map[string]float64
 func (d *deployment) columnarMetrics(ctx context.Context) (metricSums, error) {
 	m := metricSums{}
 	for _, address := range d.storeStatusAddresses() {
-		page, err := httpGet(ctx, "http://"+address+"/metrics")
+		page, err := httpGet(ctx, d.metricsURL(address))
 		if err != nil {
 			return nil, err
 		}
@@ -32,12 +33,15 @@ func (d *deployment) columnarMetrics(ctx context.Context) (metricSums, error) {
 	return m, nil
 }
 
+// metricsClient reads the public pages of the benchmark's own processes on loopback.
+var metricsClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+
 func httpGet(ctx context.Context, url string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return "", err
 	}
-	response, err := http.DefaultClient.Do(request)
+	response, err := metricsClient.Do(request)
 	if err != nil {
 		return "", err
 	}

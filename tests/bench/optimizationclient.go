@@ -187,7 +187,7 @@ func (c *optimizationClient) addCounts(ctx context.Context, sum *workCounts, sig
 			return err
 		}
 		sum[0] += sign * rows
-		page, err := httpGet(ctx, fmt.Sprintf("http://127.0.0.1:%d/metrics", port-mysqlPort+gatewayStatusPort))
+		page, err := httpGet(ctx, c.cluster.metricsURL(fmt.Sprint("127.0.0.1:", port-mysqlPort+gatewayStatusPort)))
 		if err != nil {
 			return err
 		}

@@ -129,7 +129,7 @@ func (d *deployment) removeAddedNodes(ctx context.Context) error {
 	for len(d.gateways) >= productionStores {
 		node := d.gateways[len(d.gateways)-1]
 		address := "127.0.0.1:" + strconv.Itoa(node.port()-mysqlPort+pdPort)
-		if _, err := command(ctx, 2*runMax, d.binary, "ctl", "--pd="+d.address(pdPort), "remove-node", address); err != nil {
+		if _, err := command(ctx, 2*runMax, d.binary, append(d.ctlArgs(), "remove-node", address)...); err != nil {
 			return err
 		}
 		select {
