@@ -1,4 +1,7 @@
 # A cluster for Kubernetes with a process for each role: three placement drivers, three stores, two gateways.
+# It needs a secret, and refuses clients outside the pods until root has a password:
+#   kubectl create secret generic scree --from-file=secret=<(openssl rand -hex 32)
+#   kubectl exec scree-gateway-0 -- /scree sql -e "ALTER USER root IDENTIFIED BY 'a long password'"
 apiVersion: v1
 kind: Service
 metadata: {name: scree}
@@ -63,9 +66,11 @@ spec:
         - name: scree
           image: scree
           args: ["pd", "--data-dir", "/data/pd", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-pd", "--join", "scree-pd-0.scree-pd:2379"]
-          env: [{name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+          env:
+            - {name: SCREE_SECRET, valueFrom: {secretKeyRef: {name: scree, key: secret}}}
+            - {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           resources: {requests: {cpu: "250m", memory: 1Gi}, limits: {memory: 1Gi}}
-          readinessProbe: {httpGet: {path: /pd/api/v2/ready, port: 2379}, periodSeconds: 5, timeoutSeconds: 3}
+          readinessProbe: {httpGet: {scheme: HTTPS, path: /pd/api/v2/ready, port: 2379}, periodSeconds: 5, timeoutSeconds: 3}
           lifecycle:
             preStop: {exec: {command: ["/scree", "ctl", "can-stop", "localhost:2379", "--wait", "--reserve"]}}
           volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
@@ -100,10 +105,11 @@ spec:
           args: ["store", "--data-dir", "/data/store", "--host", "0.0.0.0", "--advertise-host", "$(NAME).scree-store", "--labels", "host=$(NODE)",
                  "--pd", "scree-pd-0.scree-pd:2379,scree-pd-1.scree-pd:2379,scree-pd-2.scree-pd:2379"]
           env:
+            - {name: SCREE_SECRET, valueFrom: {secretKeyRef: {name: scree, key: secret}}}
             - {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           resources: {requests: {cpu: "1", memory: 4Gi}, limits: {memory: 4Gi}}
-          readinessProbe: {httpGet: {path: /ready, port: 20180}, periodSeconds: 5, timeoutSeconds: 3}
+          readinessProbe: {httpGet: {scheme: HTTPS, path: /ready, port: 20180}, periodSeconds: 5, timeoutSeconds: 3}
           lifecycle:
             preStop: {exec: {command: ["/scree", "ctl", "can-stop", "localhost:20180", "--wait", "--reserve"]}}
           volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
@@ -139,10 +145,11 @@ spec:
                  "--console-hosts", "scree,scree.$(NAMESPACE),scree.$(NAMESPACE).svc,scree.$(NAMESPACE).svc.cluster.local",
                  "--pd", "scree-pd-0.scree-pd:2379,scree-pd-1.scree-pd:2379,scree-pd-2.scree-pd:2379"]
           env:
+            - {name: SCREE_SECRET, valueFrom: {secretKeyRef: {name: scree, key: secret}}}
             - {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           resources: {requests: {cpu: "500m", memory: 2Gi}, limits: {memory: 2Gi}}
-          readinessProbe: {httpGet: {path: /ready, port: 10080}, periodSeconds: 5, timeoutSeconds: 3}
+          readinessProbe: {httpGet: {scheme: HTTPS, path: /ready, port: 10080}, periodSeconds: 5, timeoutSeconds: 3}
           volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]
       volumes: [{name: tmp, emptyDir: {}}]
   volumeClaimTemplates:

@@ -1,6 +1,9 @@
 # A cluster of three nodes for Kubernetes. docs/operating/containers.md says how nodes come and go.
 # Clusters that were created with separate roles continue with kubernetes-roles.yaml. The two files share no object, so applying the
 # wrong one does not redirect clients.
+# It needs a secret, and refuses clients outside the pods until root has a password:
+#   kubectl create secret generic scree --from-file=secret=<(openssl rand -hex 32)
+#   kubectl exec scree-node-0 -- /scree sql -e "ALTER USER root IDENTIFIED BY 'a long password'"
 apiVersion: v1
 kind: Service
 metadata: {name: scree-sql}
@@ -51,11 +54,12 @@ spec:
                  "--console-hosts", "scree-sql,scree-sql.$(NAMESPACE),scree-sql.$(NAMESPACE).svc,scree-sql.$(NAMESPACE).svc.cluster.local",
                  "--join", "scree-node-0.scree-node:2379,scree-node-1.scree-node:2379,scree-node-2.scree-node:2379"]
           env:
+            - {name: SCREE_SECRET, valueFrom: {secretKeyRef: {name: scree, key: secret}}}
             - {name: NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           resources: {requests: {cpu: "2", memory: 6Gi}, limits: {memory: 6Gi}}
-          readinessProbe: {httpGet: {path: /ready, port: 10080}, periodSeconds: 5, timeoutSeconds: 3}
+          readinessProbe: {httpGet: {scheme: HTTPS, path: /ready, port: 10080}, periodSeconds: 5, timeoutSeconds: 3}
           lifecycle:
             preStop: {exec: {command: ["/scree", "ctl", "can-stop", "localhost:10080", "--wait", "--reserve"]}}
           volumeMounts: [{name: data, mountPath: /data}, {name: tmp, mountPath: /tmp}]

@@ -37,11 +37,12 @@ type kubernetesObject struct {
 				Grace      int `yaml:"terminationGracePeriodSeconds"`
 				Containers []struct {
 					Args      []string
+					Env       []struct{ Name string }
 					Resources struct{ Requests, Limits map[string]string }
 					Probe     struct {
 						Get struct {
-							Path string
-							Port int
+							Scheme, Path string
+							Port         int
 						} `yaml:"httpGet"`
 					} `yaml:"readinessProbe"`
 					Lifecycle struct {
@@ -96,6 +97,8 @@ func checkKubernetes(t *testing.T, file, service string, wantBudgets map[string]
 		require.Contains(t, c.Resources.Requests, "cpu", name)
 		require.Contains(t, c.Resources.Limits, "memory", "%s would size itself by the node's memory", name)
 		require.Equal(t, instances.Instance{Type: types[role]}.Path("/ready"), c.Probe.Get.Path, name)
+		require.Equal(t, "HTTPS", c.Probe.Get.Scheme, name)
+		require.Contains(t, c.Env, struct{ Name string }{"SCREE_SECRET"}, name)
 		require.Equal(t, ports[role], c.Probe.Get.Port, name)
 		require.Contains(t, c.Mounts, map[string]string{"name": "tmp", "mountPath": "/tmp"}, name)
 		require.Len(t, w.Spec.Claims, 1, "the data directory of %s must outlive its pod", name)
