@@ -1,7 +1,9 @@
 package process
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -14,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/internal/clock"
+	"github.com/scree-db/scree/internal/files/durable"
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
@@ -52,13 +55,16 @@ func (c *Config) protect(ctx context.Context, r Roles, log *slog.Logger) (p prot
 		return p, err
 	}
 	if given != nil {
-		return p, c.useSecret(&p, given, log)
+		if err := c.adoptSecret(given); err != nil {
+			return p, fmt.Errorf("store the cluster's secret: %w", err)
+		}
+		return p, c.useSecret(&p, log)
 	}
 	switch stored, err := certificate.ReadSecret(c.DataDir); {
 	case err != nil:
 		return p, err
 	case stored != nil:
-		return p, c.useSecret(&p, nil, log)
+		return p, c.useSecret(&p, log)
 	case c.Security.hasRules() && p.insecure:
 		return p, errors.New("security.clients and security.cert-allowed-cn need a secret or certificates; remove --insecure")
 	case p.insecure, !c.Security.hasRules() && c.staysOnMachine(r):
@@ -70,7 +76,10 @@ func (c *Config) protect(ctx context.Context, r Roles, log *slog.Logger) (p prot
 			"directory of another process. The first node in --join creates it. For a cluster that admits everybody, use --insecure",
 			certificate.SecretVariable, certificate.SecretFile)
 	}
-	if err := c.useSecret(&p, certificate.NewSecret(), log); err != nil {
+	if err := certificate.NewSecret().Write(c.DataDir); err != nil {
+		return p, fmt.Errorf("store the cluster's secret: %w", err)
+	}
+	if err := c.useSecret(&p, log); err != nil {
 		return p, err
 	}
 	fmt.Fprintf(os.Stderr, "scree: created the cluster's secret in %s\nscree: other processes need its contents in %s\n",
@@ -78,12 +87,23 @@ func (c *Config) protect(ctx context.Context, r Roles, log *slog.Logger) (p prot
 	return p, nil
 }
 
-// useSecret makes p use the secret in the data directory. It stores replacement there first, unless that is nil.
-func (c *Config) useSecret(p *protection, replacement *certificate.Secret, log *slog.Logger) error {
-	dir, err := filepath.Abs(c.DataDir)
-	if err == nil && replacement != nil {
-		err = replacement.Write(dir)
+// adoptSecret stores the secret of the environment in the data directory, unless an earlier start has stored the same one. The later
+// change thus wins: a restart with the usual command does not undo an edit of the file.
+func (c *Config) adoptSecret(given *certificate.Secret) error {
+	path := filepath.Join(c.DataDir, certificate.SecretFile+".given")
+	digest := fmt.Appendf(nil, "%x\n", sha256.Sum256([]byte(os.Getenv(certificate.SecretVariable))))
+	if last, err := os.ReadFile(path); err == nil && bytes.Equal(last, digest) && c.hasFile(certificate.SecretFile) {
+		return nil
 	}
+	if err := given.Write(c.DataDir); err != nil {
+		return err
+	}
+	return durable.WriteFile(path, digest)
+}
+
+// useSecret makes p use the secret in the data directory.
+func (c *Config) useSecret(p *protection, log *slog.Logger) error {
+	dir, err := filepath.Abs(c.DataDir)
 	if err == nil {
 		p.secret = filepath.Join(dir, certificate.SecretFile)
 		p.tls, err = certificate.OpenMember(dir, c.certificateNames(), log)
