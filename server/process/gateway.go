@@ -76,7 +76,7 @@ func startGateway(
 		Addr: c.addr(MySQLPort), AdvertiseAddr: c.advertised(MySQLPort), Version: "v" + build.Version, Logger: log, GatewayID: c.gatewayID(),
 		StatusAddr: c.advertised(gatewayStatusPort), Revision: build.Revision, Instances: instances.New(cluster.PD(), p.tls),
 		Compatibility: c.compatibility(), ServerVersion: c.ServerVersion,
-		TLS: encryption, AutoTLS: generated, Proxies: proxies,
+		TLS: encryption, AutoTLS: generated, Proxies: proxies, DialPeer: p.peerDialer(),
 		SkipGrantTables: c.Security.SkipGrantTable, Insecure: p.insecure, IsOwnAddress: isOwnAddress,
 		SlowLog: c.Log.slowLog(c.DataDir), SlowAfter: time.Duration(c.Log.SlowThreshold), Audit: audited,
 		GracefulWait: time.Duration(c.GracefulWait), LogBin: c.LogBin, Files: files, Socket: socket, S3: c.Security.s3Policy(),

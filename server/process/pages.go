@@ -43,14 +43,18 @@ func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mut
 	for _, port := range []int{gatewayStatusPort, consolePort} {
 		var admin http.Handler
 		var stop *stopcheck.Process
+		var forMembers map[string]http.Handler
 		if port == gatewayStatusPort { // the console's port is opened to users, whom SQL privileges keep from configuration and log
 			admin, stop = g.admin, g.cluster.StopCheck()
+			if secure != nil {
+				forMembers = map[string]http.Handler{"GET " + peerPath: peerHandler(g.SQL.ServePeer, log)}
+			}
 		}
 		s, err := status.Start(status.Options{
 			Addr: c.addr(port), TLS: secure, Guard: guard, Hosts: c.names(), Logger: log,
 			Metrics: []prometheus.Collector{g.SQL, g.Client, g.cluster.PD().Router(), g.cluster.Clock()}, Registry: true,
 			Handlers: map[string]http.Handler{"/": g.console}, Stopping: g.SQL.Stopping, Ready: g.ready, Admin: admin,
-			StopCheck: stop,
+			StopCheck: stop, ForMembers: forMembers,
 			Status: func() any {
 				return map[string]string{"version": g.SQL.Version(), "git_hash": g.build.Revision, "address": g.SQL.Addr().String()}
 			},

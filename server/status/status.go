@@ -48,6 +48,8 @@ type Options struct {
 	Registry bool
 	// Handlers are further paths, which authenticate their clients themselves.
 	Handlers map[string]http.Handler
+	// ForMembers are further paths for the cluster's own processes.
+	ForMembers map[string]http.Handler
 	// Hosts are the names of the process; see package crosssite.
 	Hosts []string
 	// Guard says which clients may read what; nil: all of them.
@@ -162,6 +164,9 @@ func newMux(o Options) (*authz.Mux, error) {
 	}
 	for path, h := range o.Handlers {
 		handle(authz.Public, path, h)
+	}
+	for path, h := range o.ForMembers {
+		handle(authz.Member, path, h)
 	}
 	return mux, nil
 }

@@ -92,6 +92,8 @@ type Config struct {
 	Insecure bool
 	// IsOwnAddress reports whether a client with an address is on this machine. If it is nil, only those on loopback are.
 	IsOwnAddress func(net.IP) bool
+	// DialPeer is peers.Cluster.Dial. The other end passes the connection to ServePeer.
+	DialPeer func(ctx context.Context, statusAddr string) (net.Conn, error)
 	// Cluster knows of stores and regions, for the tables about them; nil: those are empty.
 	Cluster infoschema.Cluster
 	// Instances reaches the processes of the cluster. If it is nil, SHOW CONFIG and SET CONFIG are not supported.

@@ -64,6 +64,9 @@ func (s *Server) Connect(quiet bool, from net.Addr) (client net.Conn, id uint64)
 	return client, s.serveConn(served, quiet, nil)
 }
 
+// ServePeer serves a connection that another gateway has opened with Config.DialPeer.
+func (s *Server) ServePeer(nc net.Conn) { s.serveConn(nc, false, nil) }
+
 // Relay makes a connection within the process for a client of another protocol, and returns its id.
 func (s *Server) Relay(r *wire.Relay) (client net.Conn, id uint64) {
 	client, served := net.Pipe()

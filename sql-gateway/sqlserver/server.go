@@ -134,7 +134,7 @@ func newGateway(cfg Config) (*session.Gateway, error) {
 		Packets:     admission.NewPackets(runtime.GOMAXPROCS(0), cfg.Memory, overload.IsShortOfMemory),
 		Governor:    resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: log}),
 		Connections: connections.NewRegistry(recorder, log), Insight: recorder, Audit: cfg.Audit,
-		Peers: &peers.Cluster{Clock: cfg.Clock}, Etcd: cfg.Etcd, Cluster: cfg.Cluster, Instances: cfg.Instances,
+		Peers: &peers.Cluster{Clock: cfg.Clock, Dial: cfg.DialPeer}, Etcd: cfg.Etcd, Cluster: cfg.Cluster, Instances: cfg.Instances,
 		Placement: &placement.Sync{Driver: cfg.Placement}, Changes: cfg.Changes,
 		Files: serverfiles.Access{Local: cfg.Files, S3: cfg.S3, Spill: cfg.Spill},
 	}, nil

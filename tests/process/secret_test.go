@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/scree-db/scree/tests/lib/launch"
+	"github.com/scree-db/scree/tests/lib/sqltest"
 )
 
 // In the network of isolate, the servers have the addresses of the manual. A client with the address elsewhere counts as another
@@ -139,6 +140,11 @@ func TestSecret(t *testing.T) {
 
 	root := nodes[0].open(t)
 	mustExec(t, root, "CREATE USER shop IDENTIFIED BY 'its own'", "CREATE USER guest")
+	const gateways = "SELECT COUNT(DISTINCT instance) FROM information_schema.cluster_processlist WHERE user = 'root'"
+	for _, n := range nodes[1:] {
+		require.NoError(t, n.open(t).Ping())
+	}
+	require.Equal(t, 3, sqltest.Value[int](t, root, gateways))
 	require.ErrorContains(t, remoteLogin(t, "root"), "ALTER USER 'root'@'%' IDENTIFIED BY")
 	require.ErrorContains(t, remoteLogin(t, "shop:its own"), "'root'@'%' has no password")
 	require.Equal(t, http.StatusUnauthorized, remotePage(t, first, "12321/api/load", nil))
@@ -149,7 +155,7 @@ func TestSecret(t *testing.T) {
 	require.Equal(t, http.StatusOK, remotePage(t, first, "12321/api/load", []string{"shop", "its own"}))
 	for page, want := range map[string]int{
 		"10080/metrics": 200, "10080/status": 200, "2379/metrics": 200, "20180/metrics": 200, "12321/": 200,
-		"10080/debug/log": 401, "10080/config": 401, "12321/debug/pprof/": 401, "2379/pd/api/v1/stores": 401,
+		"10080/scree/mysql": 401, "10080/debug/log": 401, "10080/config": 401, "12321/debug/pprof/": 401, "2379/pd/api/v1/stores": 401,
 	} {
 		require.Equal(t, want, remotePage(t, first, page, nil), page)
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -33,7 +34,10 @@ func (c *Cluster) withPeer(
 	_, offset := now.Zone()
 	cfg := driver.NewConfig()
 	cfg.User, cfg.Passwd, cfg.Net, cfg.Addr = connections.PeerUser, c.Password(g.Addr), "tcp", g.Addr
-	cfg.TLSConfig = "preferred" // the signature says who this is; who answers is not checked
+	cfg.TLSConfig = "preferred" // the signature says who this is; only Dial checks who answers
+	if c.Dial != nil {
+		cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return c.Dial(ctx, g.StatusAddr) }
+	}
 	cfg.ParseTime, cfg.Loc, cfg.Logger = true, time.FixedZone("", offset), &driver.NopLogger{}
 	cfg.Params = map[string]string{"time_zone": "'" + now.Format("-07:00") + "'"}
 	db, err := sqlclient.Portable.Open(cfg)

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -27,6 +28,8 @@ import (
 type Cluster struct {
 	Clock  *clusterclock.Clock
 	Member *coordination.Member // nil until Join
+	// Dial, unless it is nil, opens an authenticated connection for MySQL's protocol to the gateway with a status address.
+	Dial func(ctx context.Context, statusAddr string) (net.Conn, error)
 	// Self describes this gateway. Its number is not set, because that may change; see Member.Number.
 	Self coordination.Gateway
 
