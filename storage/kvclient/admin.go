@@ -28,6 +28,7 @@ func (c *Client) SplitRegions(ctx context.Context, keys [][]byte) (regions []uin
 	keys = slices.CompactFunc(keys, bytes.Equal)
 	for len(keys) > 0 {
 		var parts []*metapb.Region
+		var refusals []*kvrpcpb.KeyError
 		n := 0
 		err := c.send(ctx, c.newBackoff(c.opts.WriteBudget), keys[0], func(st Store, r *Region) (*errorpb.Error, error) {
 			n = 1
@@ -39,11 +40,14 @@ func (c *Client) SplitRegions(ctx context.Context, keys [][]byte) (regions []uin
 			}
 			resp, err := st.SplitRegion(ctx, &kvrpcpb.SplitRegionRequest{Context: r.Context(), SplitKeys: keys[:n]})
 			if err == nil && resp.RegionError == nil {
-				parts = resp.Regions
+				parts, refusals = resp.Regions, resp.Errors
 				c.regions.drop(r)
 			}
 			return resp.GetRegionError(), err
 		})
+		if err == nil && len(refusals) > 0 {
+			err = keyError(refusals[0])
+		}
 		if err != nil {
 			return regions, made, fmt.Errorf("split at %x: %w", keys[0], err)
 		}
