@@ -34,7 +34,7 @@ func newPD() *cobra.Command {
 		Long: "Runs a placement driver (PD), the first process of a cluster. Stores and gateways register with it and get\n" +
 			"timestamps from it; TiKV clients connect to it. Of three placement drivers, one may fail: the others join the first.",
 		Example: "  scree pd --data-dir /var/lib/scree/pd\n" +
-			"  scree pd --data-dir /var/lib/scree/pd --advertise-host 10.0.0.2 --join 10.0.0.1:2379",
+			"  scree pd --data-dir /var/lib/scree/pd --host 10.0.0.2 --join 10.0.0.1:2379",
 	})
 	cmd.Flags().StringSlice("join", nil, "placement drivers to join, comma-separated; ignores its own address, and all once it has data")
 	return cmd

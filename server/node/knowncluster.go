@@ -36,7 +36,7 @@ type addressBook struct {
 }
 
 func openAddressBook(dir string) (*addressBook, error) {
-	b := &addressBook{path: filepath.Join(dir, "CLUSTER")}
+	b := &addressBook{path: filepath.Join(dir, ClusterFile)}
 	text, err := os.ReadFile(b.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return b, nil
@@ -83,6 +83,9 @@ func (b *addressBook) update(change func(*knownCluster)) error {
 	b.saved = b.known
 	return nil
 }
+
+// ClusterFile is in the data directory of a node, store or gateway that has been part of a cluster of several processes.
+const ClusterFile = "CLUSTER"
 
 // rememberEvery is how often a process compares its address book with the placement drivers that its client knows.
 const rememberEvery = time.Second

@@ -39,7 +39,7 @@ var errLeftOpen = errors.New("the cluster's upgrade is finalized, so this proces
 
 // hasData reports whether a placement driver, a store or a gateway has run in the data directory.
 func (c *Config) hasData() bool {
-	return slices.ContainsFunc([]string{"pd", "store-1", "CLUSTER"}, c.hasFile)
+	return slices.ContainsFunc([]string{"pd", "store-1", node.ClusterFile}, c.hasFile)
 }
 
 func (c *Config) hasFile(name string) bool {

@@ -29,7 +29,7 @@ import (
 //	--insecure                            none
 //	all addresses are on loopback         plain text, for the Unix user of the process; see package authz
 //	an earlier release has left it open   none until the upgrade is finalized; see openupgrade.go
-//	it is the first process               it creates a secret
+//	it is the first process, and new      it creates a secret
 //
 // Any other process does not start.
 type protection struct {
@@ -54,6 +54,10 @@ func (c *Config) protect(ctx context.Context, r Roles, log *slog.Logger) (p prot
 		p.tls, err = c.Security.mutual(log)
 		return p, err
 	}
+	if p.insecure && (given != nil || c.hasFile(certificate.SecretFile)) {
+		return p, fmt.Errorf("--insecure, but the process has a secret in %s or %s: unset that variable, and delete that file",
+			certificate.SecretVariable, filepath.Join(c.DataDir, certificate.SecretFile))
+	}
 	if given != nil {
 		if err := c.adoptSecret(given); err != nil {
 			return p, fmt.Errorf("store the cluster's secret: %w", err)
@@ -71,9 +75,10 @@ func (c *Config) protect(ctx context.Context, r Roles, log *slog.Logger) (p prot
 		return p, nil
 	case !c.Security.hasRules() && c.isLeftOpen(ctx, r, log):
 		return protection{insecure: true, leftOpen: true}, nil
-	case !c.isFirst(r) || mismatch(ctx, nil, c.otherDrivers(r)) != nil:
+	case !c.isFirst(r) || c.hasFile(node.ClusterFile) || mismatch(ctx, nil, c.otherDrivers(r)) != nil:
 		return p, fmt.Errorf("this process needs the secret of its cluster: set %s to the contents of the file %s in the data "+
-			"directory of another process. The first node in --join creates it. For a cluster that admits everybody, use --insecure",
+			"directory of another process. In a new cluster, the first node in --join creates it; for one without a secret, see "+
+			"\"Switch TLS on or off\" in security.md. To admit everybody, use --insecure",
 			certificate.SecretVariable, certificate.SecretFile)
 	}
 	if err := certificate.NewSecret().Write(c.DataDir); err != nil {

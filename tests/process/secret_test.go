@@ -169,10 +169,12 @@ func TestSecret(t *testing.T) {
 	}
 	first.succeeds(append([]string{"ctl", "stores"}, asWatcher...)...)
 	first.fails("permission denied", append([]string{"ctl", "config", "set", "pd.max-replicas", "1"}, asWatcher...)...)
+	first.fails("permission denied", append([]string{"ctl", "split", "hex:61"}, asWatcher...)...)
 	first.fails("reserved", "cert", "scree-member")
 
 	require.Equal(t, 0, nodes[1].stop(t))
 	second.env = nil
+	second.fails("delete that file", append(node(2), "--insecure")...)
 	second.serve(append(node(2), config)...) // its directory has the secret
 	nodes[0].kill(t)
 	stranger.fails("needs the secret", node(1)...) // without its disk, the first node creates no second one
