@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -101,6 +102,37 @@ func TestReplaceSecret(t *testing.T) {
 
 	members[0].edit(t, "half-writt")
 	require.NoError(t, shakeHands(t, members[1].Client(), members[0].Server(), "localhost"), "a bad file changes nothing")
+}
+
+func TestRemovedSecretEndsConnections(t *testing.T) {
+	server := newSecretMember(t, oldSecret+" "+newSecret)
+	l, err := tls.Listen("tcp", "127.0.0.1:0", server.Server())
+	require.NoError(t, err)
+	defer l.Close()
+	connect := func(secret string) (served net.Conn) {
+		var dialing errgroup.Group
+		config := newSecretMember(t, secret).Client()
+		dialing.Go(func() error {
+			conn, err := tls.Dial("tcp", l.Addr().String(), config)
+			if err == nil {
+				t.Cleanup(func() { conn.Close() })
+			}
+			return err
+		})
+		served, err := l.Accept()
+		require.NoError(t, err)
+		require.NoError(t, served.(*tls.Conn).Handshake())
+		require.NoError(t, dialing.Wait())
+		return served
+	}
+	withOld, withNew := connect(oldSecret), connect(newSecret+" "+oldSecret)
+	runtime.GC() // the server keeps only weak references
+	server.edit(t, newSecret)
+	server.Check()
+	_, err = withOld.Write([]byte("x"))
+	require.ErrorIs(t, err, net.ErrClosed)
+	_, err = withNew.Write([]byte("x"))
+	require.NoError(t, err)
 }
 
 func TestClientCannotPoseAsServer(t *testing.T) {

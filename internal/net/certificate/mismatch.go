@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"net"
 	"time"
 )
 
@@ -13,6 +14,7 @@ var (
 	ErrNeedsTLS       = errors.New("it requires the cluster's secret or a certificate")
 	ErrLacksTLS       = errors.New("it runs without a secret or certificates")
 	ErrOtherAuthority = errors.New("it has another secret or certificate authority")
+	ErrRefused        = errors.New("it refuses the certificate, which has expired or is of another authority")
 )
 
 // mismatchTimeout bounds Mismatch.
@@ -27,10 +29,18 @@ func (m *Mutual) Mismatch(ctx context.Context, addr string) error {
 	if m == nil { // the handshake ends at the verification of any certificate
 		cfg = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
 	}
+	cfg.NextProtos = []string{"h2"} // as for gRPC, which requires a certificate
 	conn, err := (&tls.Dialer{Config: cfg}).DialContext(ctx, "tcp", addr)
-	switch {
-	case err == nil:
-		_ = conn.Close() // nothing has been sent
+	if err == nil { // in TLS 1.3, the server's verdict follows the handshake
+		defer conn.Close()
+		deadline, _ := ctx.Deadline()
+		if err = conn.SetDeadline(deadline); err == nil {
+			_, err = conn.Read(make([]byte, 1))
+		}
+	}
+	switch op, _ := errors.AsType[*net.OpError](err); {
+	case op != nil && op.Op == "remote error":
+		return ErrRefused
 	case m == nil && errors.As(err, new(*tls.CertificateVerificationError)):
 		return ErrNeedsTLS
 	case m != nil && errors.As(err, new(x509.UnknownAuthorityError)):

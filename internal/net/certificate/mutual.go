@@ -100,15 +100,16 @@ func (m *Mutual) Server() *tls.Config { return m.server(tls.RequireAndVerifyClie
 // PublicServer is Server for a port with public routes. It admits clients without a certificate, so all else needs a guard.
 func (m *Mutual) PublicServer() *tls.Config { return m.server(tls.VerifyClientCertIfGiven) }
 
-func (m *Mutual) server(clients tls.ClientAuthType) *tls.Config {
+func (m *Mutual) server(auth tls.ClientAuthType) *tls.Config {
 	if m == nil {
 		return nil
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
-		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			cfg := m.source.latest().Clone()
-			cfg.ClientAuth = clients
+			cfg.ClientAuth, cfg.SessionTicketsDisabled = auth, true
+			m.source.clients.track(hello.Conn, cfg, m.Authorities)
 			if cfg.GetCertificate != nil { // or it would be asked only for host names
 				cfg.Certificates = nil
 			}

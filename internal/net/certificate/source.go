@@ -27,6 +27,7 @@ type Source struct {
 	load    loader
 	log     *slog.Logger
 	now     func() time.Time
+	clients clients
 
 	mu          sync.Mutex
 	lastCheck   time.Time // when the files were last checked
@@ -120,6 +121,7 @@ func (s *Source) latest() *tls.Config {
 	}
 	s.log.Info("certificates reloaded", "cert", s.files.Cert)
 	s.stamps, s.current, s.expiry, s.lastWarning = stamps, next, expiry, time.Time{}
+	s.clients.closeUntrusted(next.ClientCAs)
 	return next
 }
 
