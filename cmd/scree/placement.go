@@ -24,8 +24,8 @@ const pdTimeout = 5 * time.Second
 // pdFailoverTimeout replaces pdTimeout for several placement drivers, which may be electing a leader.
 const pdFailoverTimeout = 20 * time.Second
 
-// accessTimeout bounds the search for the reason why a placement driver cannot be used.
-const accessTimeout = 2 * time.Second
+// After accessDelay without a connection, a command asks each placement driver whether it is refused, for at most accessTimeout.
+const accessDelay, accessTimeout = time.Second, 3 * time.Second
 
 // clusterFlags say how a command reaches a cluster.
 type clusterFlags struct {
@@ -97,13 +97,21 @@ func (f *clusterFlags) connect(ctx context.Context, secure *certificate.Mutual) 
 	}
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	pd, err := pdclient.Connect(limited, strings.Split(f.pd, ","), pdclient.Options{TLS: secure, AnyVersion: f.anyVersion})
-	if err != nil && ctx.Err() == nil && limited.Err() != nil {
+	refusals := make(chan error, 1)
+	defer time.AfterFunc(accessDelay, func() { // the client retries after any error
 		for addr := range strings.SplitSeq(f.pd, ",") {
-			if err := f.checkAccess(ctx, secure, addr); err != nil {
-				return nil, err
+			if err := f.checkAccess(limited, secure, addr); err != nil {
+				refusals <- err
+				cancel()
+				return
 			}
 		}
+	}).Stop()
+	pd, err := pdclient.Connect(limited, strings.Split(f.pd, ","), pdclient.Options{TLS: secure, AnyVersion: f.anyVersion})
+	if err != nil && len(refusals) > 0 {
+		return nil, <-refusals
+	}
+	if err != nil && ctx.Err() == nil && limited.Err() != nil {
 		return nil, fmt.Errorf("no placement driver responds at %s, or none leads: is a majority running, and --pd right?", f.pd)
 	}
 	return pd, err

@@ -42,7 +42,7 @@ func (g *Guard) Handler(need Need, h http.Handler) http.Handler {
 			http.Error(w, err.Error(), http.StatusUnauthorized)
 		case c != nil && !c.may(need):
 			g.log.Warn("client refused", "client", c.name, "path", r.URL.Path)
-			http.Error(w, (&DeniedError{c.name, "read " + r.URL.Path}).Error(), http.StatusForbidden)
+			http.Error(w, (&DeniedError{c.name, r.Method + " " + r.URL.Path}).Error(), http.StatusForbidden)
 		default:
 			h.ServeHTTP(w, r)
 		}

@@ -32,8 +32,8 @@ const (
 	closedPoll = time.Second
 )
 
-const leftOpenWarning = "anyone who reaches this process can read and change all data, as before the upgrade. " +
-	"To finalize the upgrade, restart the cluster with a secret or --insecure: see upgrade.md"
+const leftOpenWarning = "the cluster is from an earlier release, and anyone who reaches this process can read and change all data. " +
+	"To finalize its upgrade, restart the cluster with a secret or --insecure: see upgrade.md"
 
 var errLeftOpen = errors.New("the cluster's upgrade is finalized, so this process needs a secret in SCREE_SECRET, or --insecure")
 
@@ -73,6 +73,12 @@ func (c *Config) isLeftOpen(ctx context.Context, r Roles, log *slog.Logger) bool
 		log.Info("cannot read the cluster version", "address", addr, "err", err)
 	}
 	return false
+}
+
+// isClosedFromStart reports whether a process can be marked before it knows the cluster version: it is not open now, or it founds a
+// cluster, which has no version until its first store starts.
+func (c *Config) isClosedFromStart(p protection, r Roles) bool {
+	return !p.insecure || !p.leftOpen && !c.hasData() && r.PD && len(c.otherDrivers(r)) == 0
 }
 
 // markClosed creates closedMark.

@@ -75,7 +75,7 @@ func (c *Config) protect(ctx context.Context, r Roles, log *slog.Logger) (p prot
 		return p, nil
 	case !c.Security.hasRules() && c.isLeftOpen(ctx, r, log):
 		return protection{insecure: true, leftOpen: true}, nil
-	case !c.isFirst(r) || c.hasFile(node.ClusterFile) || mismatch(ctx, nil, c.otherDrivers(r)) != nil:
+	case !c.isFirst(r) || c.hasFile(node.ClusterFile) || c.hasFile("tls") || mismatch(ctx, nil, c.otherDrivers(r)) != nil:
 		return p, fmt.Errorf("this process needs the secret of its cluster: set %s to the contents of the file %s in the data "+
 			"directory of another process. In a new cluster, the first node in --join creates it; for one without a secret, see "+
 			"\"Switch TLS on or off\" in security.md. To admit everybody, use --insecure",

@@ -79,8 +79,10 @@ func Run(ctx context.Context, c Config, o Options) (err error) {
 	options.PD.Process, options.AdminPages = settings.pages(setting.PD), settings.pages(setting.Store)
 	options.Lock, options.Keys, options.MasterKey = dir.lock, dir.keys, c.Security.Encryption.MasterKey.load
 	protected, err := c.protect(starting, o.Roles, log)
-	if err == nil && !protected.leftOpen && !c.hasData() && o.Roles.PD && len(c.otherDrivers(o.Roles)) == 0 {
-		err = c.markClosed() // it founds a cluster, which has no version until its first store starts
+	if err == nil && c.isClosedFromStart(protected, o.Roles) {
+		if err := c.markClosed(); err != nil { // as on a full disk
+			log.Warn("cannot mark the data directory as closed", "err", err)
+		}
 	}
 	if err != nil {
 		return err
