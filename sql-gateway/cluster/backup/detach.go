@@ -42,7 +42,7 @@ func (r *tablesRestore) detached(old *schema.Table) *schema.Table {
 	t := old.Clone()
 	_, withDatabase := r.copiedDatabases()[strings.ToLower(old.DB)]
 	warnings := t.Detach(as.Name, r.copyName, func(tr *schema.Trigger) (body string, ok bool) {
-		if !withDatabase || r.reachesLive(old.DB, scanBody(tr.Body, tr.SQLMode), make(map[*schema.Routine]bool)) {
+		if !withDatabase || r.reachesLive(old.DB, scanBody(tr.Body, tr.SQLMode), make(map[any]bool)) {
 			return "", false
 		}
 		return r.redirect(tr.Body, tr.SQLMode)
@@ -139,8 +139,8 @@ func (r *tablesRestore) routinesNamed(db, name string) []*schema.Routine {
 	return slices.DeleteFunc(slices.Clone(r.backup.Routines(db)), other)
 }
 
-// reachesLive reports whether a program of db, or a routine that it may call, names a database that is not copied.
-func (r *tablesRestore) reachesLive(db string, b body, seen map[*schema.Routine]bool) bool {
+// reachesLive reports whether a program of db, or a routine or view that it may use, names a database that is not copied.
+func (r *tablesRestore) reachesLive(db string, b body, seen map[any]bool) bool {
 	copies := r.copiedDatabases()
 	for i := range b.Tokens {
 		name, in := b.name(i), db
@@ -151,6 +151,11 @@ func (r *tablesRestore) reachesLive(db string, b body, seen map[*schema.Routine]
 		}
 		if b.Word(i-1) == "." {
 			in = b.name(i - 2)
+		}
+		if v, err := r.backup.Table(in, name); err == nil && v.View != nil && !seen[v] {
+			if seen[v] = true; r.reachesLive(in, scanBody(v.View.Select, ""), seen) {
+				return true
+			}
 		}
 		for _, p := range r.routinesNamed(in, name) {
 			if !seen[p] {

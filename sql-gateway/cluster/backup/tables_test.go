@@ -195,6 +195,23 @@ func TestRestoredCopyIsDetached(t *testing.T) {
 	requireRows("1 1 1", "shop.orders", "shop.cache", "test.audit")
 }
 
+// A trigger can also reach live tables through the views of its database.
+func TestRestoredTriggerThroughViews(t *testing.T) {
+	t.Parallel()
+	r := newFixture(t)
+	r.exec("CREATE DATABASE shop", "CREATE TABLE test.live (id INT)", "CREATE TABLE shop.t (id INT)", "CREATE TABLE shop.own (id INT)",
+		"INSERT INTO test.live VALUES (1)", "INSERT INTO shop.own VALUES (1)",
+		"CREATE VIEW shop.outside AS SELECT * FROM test.live", "CREATE VIEW shop.indirect AS SELECT * FROM shop.outside",
+		"CREATE VIEW shop.inside AS SELECT * FROM shop.own",
+		"CREATE TRIGGER shop.leaves AFTER INSERT ON shop.t FOR EACH ROW DELETE FROM indirect",
+		"CREATE TRIGGER shop.stays AFTER INSERT ON shop.t FOR EACH ROW DELETE FROM inside", "BACKUP DATABASE shop TO 'b'")
+	require.Equal(t, "Trigger 'leaves' is left out of the copy 't': it could change live tables\n",
+		r.warnings("RESTORE DATABASE shop AS old FROM 'b'"))
+	r.exec("INSERT INTO old.t VALUES (1)")
+	require.Equal(t, "1 1 0", r.row("SELECT CONCAT_WS(' ', (SELECT COUNT(*) FROM test.live), (SELECT COUNT(*) FROM shop.own), "+
+		"(SELECT COUNT(*) FROM old.own))"))
+}
+
 // RESTORE uses the newest backup that has everything requested, and names newer ones that have a part of it.
 func TestRestoreChoosesNewestBackup(t *testing.T) {
 	t.Parallel()
