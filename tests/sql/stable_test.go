@@ -65,6 +65,16 @@ func testPagesWithoutOrder(t *testing.T, conn *sql.Conn) {
 		}
 		assert.ElementsMatch(t, answers(t, conn, "DO 0", []string{query})[0], paged, query)
 	}
+	// The first rows are cheaper by the index, and the last ones by a scan of the table.
+	sqltest.Exec(t, conn, "CREATE TABLE paged (id INT PRIMARY KEY, k INT, u VARCHAR(20), KEY (k))",
+		"INSERT INTO paged SELECT n, n * 7919 % 101, CONCAT('é', n) FROM generate_series(0, 599) AS g (n)", "ANALYZE TABLE paged")
+	for _, query := range []string{"SELECT * FROM paged WHERE k > 5", "SELECT * FROM paged WHERE k BETWEEN 10 AND 30"} {
+		var paged []string
+		for offset := 0; offset < 600; offset += 8 {
+			paged = append(paged, answers(t, conn, "DO 0", []string{fmt.Sprintf("%s LIMIT 8 OFFSET %d", query, offset)})[0]...)
+		}
+		assert.ElementsMatch(t, answers(t, conn, "DO 0", []string{query})[0], paged, query)
+	}
 }
 
 func testStoredRowsSpill(t *testing.T, conn *sql.Conn) {

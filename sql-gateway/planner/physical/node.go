@@ -514,7 +514,7 @@ func (pl *Planner) limited(n *logical.Limit) (Node, error) {
 		}
 		return pl.skipEntries(&Limit{pl.newBase("Limit", p.Basics().Cols, float64(n.Count)), p, n.Offset, n.Count, n.Found}, total), nil
 	}
-	pl.noteLimit(n.Child, total)
+	pl.noteLimit(n.Child, n.Count) // without the offset, so that all pages read the same key
 	child, err := pl.under(true, n.Child)
 	if err != nil {
 		return nil, err
