@@ -144,6 +144,14 @@ func TestRowsOutsideSampleAreNotGuessed(t *testing.T) {
 	require.Contains(t, errorOf(t, f, CSV, "f*"), `f99 has the separator ";"`)
 }
 
+// A row in another encoding than that of the sample is no bad row.
+func TestLateEncodingIsNotSkipped(t *testing.T) {
+	f := files{"f": "id,v\n" + strings.Repeat("1,abc\n", 1<<20) + "2,M\xfcller\n"}
+	table := describe(t, f, CSV, "f", "sample_size=50", "ignore_errors=true")
+	_, err := ways[0].run(t.Context(), table)
+	require.ErrorContains(t, err, "give the file's encoding")
+}
+
 func TestFilesAgreeOnHeader(t *testing.T) {
 	f := files{"1": "1,ann,10\n2,bob,20\n", "2": ",cy,\n4,di,40\n"}
 	for _, options := range [][]string{nil, {"union_by_name=true"}} {

@@ -202,6 +202,9 @@ func (s *byteStats) charset(file string, o *Options) (charset, error) {
 	}
 }
 
+// encodingDoubt is the fault of a row that may be right, because only a sample says that its file is UTF-8.
+type encodingDoubt struct{ error }
+
 // checkText deals with bytes that are invalid in the file's encoding. text is the decoded text of r. If the options insist on
 // UTF-8, cells with such bytes are binary strings.
 func (l *layout) checkText(r *record, text []byte) error {
@@ -210,8 +213,12 @@ func (l *layout) checkText(r *record, text []byte) error {
 		r.warn("U+FFFD stands for bytes that are not valid " + l.charset.name)
 	case l.charset.decoder != nil || utf8.Valid(text):
 	case l.options.Encoding == "" || l.json:
-		return fmt.Errorf("%s is not valid UTF-8: correct it, or give the file's encoding with %s",
+		err := fmt.Errorf("%s is not valid UTF-8: correct it, or give the file's encoding with %s",
 			l.position(r), l.options.spell("encoding", ""))
+		if l.json {
+			return err
+		}
+		return encodingDoubt{err}
 	default:
 		r.warn("cells that are not valid UTF-8 are binary strings")
 		for i, c := range r.cells {

@@ -169,7 +169,7 @@ func (r *Rows) nextRow() (row *record, err error) {
 	} else if err == nil {
 		err = r.check(row)
 	}
-	if err != nil && r.skips && !errors.As(err, new(*GuessError)) {
+	if err != nil && r.skips && !errors.As(err, new(*GuessError)) && !errors.As(err, new(encodingDoubt)) {
 		r.BadRows++
 		return nil, nil
 	}
