@@ -32,8 +32,8 @@ const (
 	closedPoll = time.Second
 )
 
-const leftOpenWarning = "the cluster is from an earlier release, and anyone who reaches this process can read and change all data. " +
-	"To finalize its upgrade, restart the cluster with a secret or --insecure: see upgrade.md"
+const leftOpenWarning = "the cluster is from an earlier release, and anyone who reaches this process can read and change all " +
+	"data. To finalize its upgrade, restart the cluster with a secret or --insecure: see upgrade.md"
 
 var errLeftOpen = errors.New("the cluster's upgrade is finalized, so this process needs a secret in SCREE_SECRET, or --insecure")
 

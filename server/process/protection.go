@@ -77,8 +77,8 @@ func (c *Config) protect(ctx context.Context, r Roles, log *slog.Logger) (p prot
 		return protection{insecure: true, leftOpen: true}, nil
 	case !c.isFirst(r) || c.hasFile(node.ClusterFile) || c.hasFile("tls") || mismatch(ctx, nil, c.otherDrivers(r)) != nil:
 		return p, fmt.Errorf("this process needs the secret of its cluster: set %s to the contents of the file %s in the data "+
-			"directory of another process. In a new cluster, the first node in --join creates it; for one without a secret, see "+
-			"\"Switch TLS on or off\" in security.md. To admit everybody, use --insecure",
+			"directory of another process. In a new cluster, the first node in --join creates it; for one without a secret, "+
+			"see \"Switch TLS on or off\" in security.md. To admit everybody, use --insecure",
 			certificate.SecretVariable, certificate.SecretFile)
 	}
 	if err := certificate.NewSecret().Write(c.DataDir); err != nil {
