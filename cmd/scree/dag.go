@@ -119,7 +119,7 @@ func (c *dagCommand) runPlan(ctx context.Context, text []byte) error {
 	if err != nil {
 		return err
 	}
-	q, err := directplan.Compile(ctx, c.client, text, directplan.Options{Params: params})
+	q, err := directplan.Compile(ctx, c.client, text, directplan.Options{Params: params, ForDocuments: c.tipb})
 	if err != nil {
 		return err
 	}

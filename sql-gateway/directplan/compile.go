@@ -48,6 +48,8 @@ type Options struct {
 	// Authorize, if not nil, must allow a request before it is sent. It is for running a plan on behalf of another client. It is
 	// also asked for the whole table, without a DAG, before anything about that table is revealed.
 	Authorize func(*dagjson.Document) error
+	// ForDocuments is set if the query is not run, and a client reads the results of its Documents.
+	ForDocuments bool
 	// Fields is coprocessor.Fields, which this layer cannot import. DAG requests need it, and plans do not.
 	Fields func(*tipb.DAGRequest) ([]*tipb.FieldType, error)
 }
@@ -125,6 +127,7 @@ func (q *Query) compileParsed(ctx context.Context, p *plan) error {
 		}
 		names := &bind.Context{
 			Schema: source{q}, Authorizer: keyRights{q}, DB: q.table.DB, Vars: funcs, Expr: q.env.Expr, InlinesOnly: true,
+			ShowsRequests: q.opts.ForDocuments,
 		}
 		return planner.Optimize(names, stmt)
 	}

@@ -187,7 +187,9 @@ func newOptimizer(b *bind.Bound) *optimizer {
 	if invariants.Enabled || !r.Enabled(optimization.SizeThresholds) {
 		r.Validator = new(logical.Validator)
 	}
-	return &optimizer{Rewriter: r, physical: physical.NewPlanner(b.Exprs, paths, b.Hints)}
+	p := physical.NewPlanner(b.Exprs, paths, b.Hints)
+	p.RoundsSums = b.Context.ShowsRequests
+	return &optimizer{Rewriter: r, physical: p}
 }
 
 // hasChoice reports whether there are several ways to run a statement: it reads more than one table, or one that has indexes.

@@ -234,6 +234,9 @@ func (e *execution) initPlanContext(c *bind.Context) {
 	if e.exports != nil {
 		c.WholeRow = e.exports.WholeRow
 	}
+	if stmt, ok := e.node.(*ast.ExplainStmt); ok {
+		c.ShowsRequests = e.explainFormat(stmt) == "dag"
+	}
 	if e.hasAsOf {
 		c.WithoutAsOf = errMixedAsOf
 	}

@@ -50,6 +50,9 @@ func testPlanOutput(t *testing.T, p *process) {
 	const nulls = `{"from": {"prefix": "order/"}, "select": ["NULL AS a", "'NULL' AS b", "'' AS c"]}`
 	require.Equal(t, "a,b,c\n,NULL,\"\"\n", runDAG(t, p, nulls, "--format", "csv"))
 	require.Contains(t, runDAG(t, p, runDAG(t, p, plan, "--tipb"), "--format", "csv"), "2.5")
+	sum, stderr, code := scree(t, shellArgs(t, p, "-NBr", "-e", "EXPLAIN FORMAT='dag' SELECT SUM(d + 1e0) FROM shop.kinds")...)
+	require.Equal(t, 0, code, stderr)
+	require.Equal(t, "c0\n2.5\n", runDAG(t, p, sum, "--format", "csv"))
 }
 
 // testDocuments checks how scree dag treats several documents and wrong ones. document scans column 2 of test.orders.

@@ -51,6 +51,8 @@ type Context struct {
 	StrictResult bool
 	// DeclaresColumns is set if the types of the result become those of a table's columns; see builder.anyValue.
 	DeclaresColumns bool
+	// ShowsRequests is set if the DAG requests are for a client, which gets sums of DOUBLE as numbers instead of exact states.
+	ShowsRequests bool
 	// WholeRow, if not nil, is a * that includes invisible columns.
 	WholeRow *ast.WildCardField
 	// RowByRow keeps subqueries that defer errors other than 1242 from becoming joins.

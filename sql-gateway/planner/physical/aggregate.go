@@ -201,7 +201,7 @@ func (pl *Planner) halves(n *logical.Aggregate, rows float64) (root, part *Aggre
 // stateType returns the type of the partial state of f, which is plain unless f sums floating-point numbers. Stores of release
 // 0.8.0 round those sums.
 func (pl *Planner) stateType(f *logical.AggFunc, plain *tipb.FieldType) *tipb.FieldType {
-	if f.SumsFloats() && !pl.Superseded {
+	if f.SumsFloats() && !pl.Superseded && (!pl.RoundsSums || agg.IsVariance(f.Tp)) {
 		return agg.ExactStateType()
 	}
 	return plain

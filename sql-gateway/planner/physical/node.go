@@ -263,8 +263,10 @@ func (p *Apply) Inputs() []Node    { return []Node{p.Left, p.Right} }
 type Planner struct {
 	*scalar.Builder
 	*access.Finder
-	nextPlan int
-	Shared   map[*logical.SharedQuery]*SharedPlan
+	// RoundsSums makes the stores return their sums of floating-point numbers as numbers.
+	RoundsSums bool
+	nextPlan   int
+	Shared     map[*logical.SharedQuery]*SharedPlan
 	// reduced: the rows of what is being planned are grouped or cut off by what stands above, on the stores if they can.
 	reduced bool
 	hints   *logical.Hints
