@@ -20,7 +20,7 @@ const (
 	largeQuery     = "select count(*) from (select row_number() over (order by pad) r from big) x where r > 0"
 	// hungryQuery reads no table, and holds the given number of 10 kB rows that cannot spill.
 	hungryQuery = "with recursive r (n, pad) as (select 1, repeat('x', 10000) union select n + 1, pad from r where n < %d) " +
-		"select count(*) from r"
+		"select json_length(json_arrayagg(pad)) from r"
 )
 
 // admissionTest has a gateway with little memory, and a table of 8,192 rows and 4 MB.
@@ -149,7 +149,7 @@ func TestRefusedStatementRunsAgain(t *testing.T) {
 	require.EqualValues(t, 1, c.ask(t, "select @runs"))
 
 	tooLarge := a.connect("set cte_max_recursion_depth = 100000")
-	requireCode(t, value.CodeMemoryQuota, tryExec(t, tooLarge.Conn, fmt.Sprintf(hungryQuery, 100_000)))
+	requireCode(t, value.CodeMemoryQuota, tryExec(t, tooLarge.Conn, fmt.Sprintf(hungryQuery, 10_000)))
 	require.Zero(t, a.srv.gw.Admission.Stats().Timeouts)
 }
 

@@ -31,6 +31,7 @@ func createStaged(t *testing.T, c *client, name string) {
 
 // startLoad starts a LOAD DATA LOCAL that reads from the returned writer.
 func startLoad(t *testing.T, c *client, into string) (*bufio.Writer, io.Closer, <-chan error) {
+	c.exec(t, "set net_read_timeout = 3600") // the caller pauses the file for as long as its other work takes
 	r, w := io.Pipe()
 	name := fmt.Sprint(databaseOf(t), into, c.id)
 	driver.RegisterReaderHandler(name, func() io.Reader { return r })
