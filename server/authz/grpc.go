@@ -54,8 +54,8 @@ func (g *Guard) stream(srv any, s grpc.ServerStream, info *grpc.StreamServerInfo
 	return handle(srv, withContext{s, ctx})
 }
 
-// RequireMember returns an error unless a connection is from one of the cluster's own processes. state is nil for plaintext.
-func (g *Guard) RequireMember(conn net.Conn, state *tls.ConnectionState) error {
+// AdmitMember returns an error unless a connection is from one of the cluster's own processes. state is nil for plaintext.
+func (g *Guard) AdmitMember(conn net.Conn, state *tls.ConnectionState) error {
 	if g == nil {
 		return nil
 	}

@@ -434,7 +434,7 @@ func (s *Store) serve() error {
 	forwarder := transport.NewForwarder(s.opts.AdvertiseAddr, newPeers(s.opts.PD, s.transport).conn)
 	s.mux = s.newMux()
 	callers := []grpc.ServerOption{
-		grpc.Creds(s.mux.Credentials(s.opts.TLS.Credentials(), s.guard.RequireMember)), channel.RequireCluster(s.clusterID),
+		grpc.Creds(s.mux.Credentials(s.opts.TLS.Credentials(), s.guard.AdmitMember)), channel.RequireCluster(s.clusterID),
 	}
 	untilDone := []grpc.ServerOption{grpc.WaitForHandlers(true)} // the engines close afterwards
 	s.grpc = grpc.NewServer(slices.Concat(channel.ServerOptions(), callers, untilDone, s.guard.ServerOptions(), forwarder.ServerOptions(), s.inFlight.serverOptions())...)
