@@ -92,8 +92,8 @@ func (c *Config) protect(ctx context.Context, r Roles, log *slog.Logger) (p prot
 	return p, nil
 }
 
-// adoptSecret stores the secret of the environment in the data directory, unless an earlier start has stored the same one. The later
-// change thus wins: a restart with the usual command does not undo an edit of the file.
+// adoptSecret stores the secret of the environment in the data directory, unless an earlier start has stored the same one. The
+// later change thus wins: a restart with the usual command does not undo an edit of the file.
 func (c *Config) adoptSecret(given *certificate.Secret) error {
 	path := filepath.Join(c.DataDir, certificate.SecretFile+".given")
 	digest := fmt.Appendf(nil, "%x\n", sha256.Sum256([]byte(os.Getenv(certificate.SecretVariable))))
