@@ -168,7 +168,11 @@ func TestIgnoreErrors(t *testing.T) {
 		CSV:  "a,b\n1,1\n2,2,2\n" + strings.Repeat("1,1\n", 300) + "3,x\n4\n\"5,5\n6,\xff\n7,7\n",
 		JSON: "{\"a\":1,\"b\":1}\n{\"a\":\n" + strings.Repeat("{\"a\":1}\n", 300) + "{\"b\":\"x\"}\n{\"b\":[]}\n[]\nx\n{\"a\":7}\n",
 	} {
-		table, _ := settled(t, Typing{}, files{"f": text}, format, "s3://b/f", "ignore_errors=true", "sample_size=10", "types={b:int")
+		options := []string{"ignore_errors=true", "sample_size=10", "types={b:int"}
+		if format == CSV { // see TestLateEncodingIsNotSkipped
+			options = append(options, "encoding=utf-8")
+		}
+		table, _ := settled(t, Typing{}, files{"f": text}, format, "s3://b/f", options...)
 		for _, q := range ways {
 			q.columns = []string{"a"}
 			out, err := q.run(t.Context(), table)

@@ -215,7 +215,7 @@ func (l *layout) checkText(r *record, text []byte) error {
 	case l.options.Encoding == "" || l.json:
 		err := fmt.Errorf("%s is not valid UTF-8: correct it, or give the file's encoding with %s",
 			l.position(r), l.options.spell("encoding", ""))
-		if l.json {
+		if l.json || l.options.SampleLines == 0 {
 			return err
 		}
 		return encodingDoubt{err}
