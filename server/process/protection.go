@@ -20,6 +20,7 @@ import (
 	"github.com/scree-db/scree/internal/net/certificate"
 	"github.com/scree-db/scree/server/node"
 	"github.com/scree-db/scree/server/sqlgateway"
+	"github.com/scree-db/scree/storage/backuptask"
 )
 
 // protection is how a process keeps strangers from its ports. Config.protect takes the first of these that applies:
@@ -163,10 +164,8 @@ func (c *Config) isFirst(r Roles) bool {
 
 // staysOnMachine reports whether the process listens, and looks for its cluster, only on loopback.
 func (c *Config) staysOnMachine(r Roles) bool {
-	return !slices.ContainsFunc(append([]string{c.addr(0)}, c.drivers(r)...), func(addr string) bool {
-		host, _, err := net.SplitHostPort(addr)
-		return err != nil || host != "localhost" && !net.ParseIP(host).IsLoopback()
-	})
+	isRemote := func(addr string) bool { return !backuptask.IsLoopback(addr) }
+	return !isRemote(c.addr(0)) && !slices.ContainsFunc(c.drivers(r), isRemote)
 }
 
 // mismatch returns an error that names a placement driver whose TLS differs from secure, or nil if it finds none.
