@@ -1,11 +1,23 @@
 package authz
 
 import (
+	"crypto/tls"
 	"maps"
 	"net"
 	"net/http"
 	"net/netip"
+
+	"github.com/scree-db/scree/internal/net/certificate"
 )
+
+// HTTPConfig returns the TLS configuration of an HTTP port, or nil for plain text. Without a guard, the handshake requires a
+// certificate, because no route does.
+func (g *Guard) HTTPConfig(secure *certificate.Mutual) *tls.Config {
+	if g == nil {
+		return secure.Server()
+	}
+	return secure.PublicServer()
+}
 
 // Mux is an HTTP multiplexer whose every route has a rule. Routes must be added before it serves.
 type Mux struct {

@@ -48,10 +48,7 @@ type clientPort struct {
 
 // serveClients serves rpc, which must have the option handshaken, and routes, until Close.
 func (o *Options) serveClients(l net.Listener, rpc *grpc.Server, routes http.Handler) *clientPort {
-	p := &clientPort{listener: l, secure: o.TLS.Server(), public: o.TLS.PublicServer(), rpc: rpc, log: o.Logger}
-	if o.Guard == nil {
-		p.public = p.secure
-	}
+	p := &clientPort{listener: l, secure: o.TLS.Server(), public: o.Guard.HTTPConfig(o.TLS), rpc: rpc, log: o.Logger}
 	p.open, p.end = context.WithCancel(context.Background())
 	pages, callsOverHTTP := o.protect(routes), o.Guard.Handler(authz.Known, rpc) // gRPC decodes a request before it authorizes it
 	p.http = o.httpServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

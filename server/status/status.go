@@ -82,11 +82,7 @@ func Start(o Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("status server: %w", err)
 	}
-	secure := o.TLS.PublicServer()
-	if o.Guard == nil {
-		secure = o.TLS.Server()
-	}
-	if secure != nil {
+	if secure := o.Guard.HTTPConfig(o.TLS); secure != nil {
 		l = tls.NewListener(l, secure)
 	}
 	s := &Server{
