@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -41,6 +42,8 @@ func TestClockJumpOfSoleMachine(t *testing.T) {
 	})
 	o := jobs.TTLOptions(g, g.Clock.Reached)
 	o.Settings = func(time.Time) ttlworker.Settings { return ttlworker.Settings{Enable: true, Jobs: 1} }
+	// A jump can make the gateway give up its locks at any moment. The worker then only misses a step.
+	o.Leads = func(context.Context) (bool, error) { return true, nil }
 	ttl := ttlworker.New(o)
 	deleteByAge := func(skew time.Duration) (rows int, safePoint time.Time) {
 		n.Set(skew)
