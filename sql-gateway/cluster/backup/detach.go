@@ -102,18 +102,13 @@ func (b body) hasBare(name string) bool {
 	return false
 }
 
-// redirect replaces the copied databases in the text of a program by their copies. ok is false if it may build their names at run
-// time.
+// redirect replaces the copied databases in the text of a program by their copies. ok is false if it prepares statements,
+// which can get those names from anywhere.
 func (r *tablesRestore) redirect(text, sqlMode string) (_ string, ok bool) {
 	b, copies := scanBody(text, sqlMode), r.copiedDatabases()
-	prepares := b.Has("prepare") || b.Has("execute immediate")
 	for i, t := range slices.Backward(b.Tokens) {
-		if t.Kind == syntax.String && prepares {
-			for db := range copies {
-				if strings.Contains(strings.ToLower(t.Text), db) {
-					return "", false
-				}
-			}
+		if b.Word(i) == "prepare" && b.Word(i+2) == "from" || b.Word(i) == "execute" && b.Word(i+1) == "immediate" {
+			return "", false
 		}
 		db := b.name(i)
 		if as, copied := copies[db]; copied && b.qualifies(i) && (r.hasObject(db, b.name(i+2)) || !b.hasBare(db)) {

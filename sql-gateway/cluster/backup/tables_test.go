@@ -166,7 +166,7 @@ func TestRestoredCopyIsDetached(t *testing.T) {
 			"CONSTRAINT buyer FOREIGN KEY (customer) REFERENCES shop.customer (id) ON DELETE CASCADE)",
 		"CREATE PROCEDURE shop.note() INSERT INTO test.audit VALUES (1)",
 		"CREATE PROCEDURE shop.clear() DELETE shop FROM `Shop`.cache AS shop WHERE shop.id > 0",
-		"CREATE PROCEDURE shop.dynamic() BEGIN PREPARE s FROM 'DELETE FROM shop.cache'; EXECUTE s; END",
+		"CREATE PROCEDURE shop.dynamic() BEGIN SET @s = CONCAT('DELETE FROM sh', 'op.cache'); PREPARE s FROM @s; EXECUTE s; END",
 		"CREATE TRIGGER shop.clears AFTER UPDATE ON shop.orders FOR EACH ROW DELETE FROM shop.cache WHERE shop.cache.id = 1",
 		"CREATE TRIGGER shop.notes AFTER UPDATE ON shop.orders FOR EACH ROW CALL note()",
 		"INSERT INTO shop.customer VALUES (1), (2)", "INSERT INTO shop.orders VALUES (1, 1), (2, 2)",
