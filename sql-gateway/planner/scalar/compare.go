@@ -434,7 +434,7 @@ func (b *Builder) comparedTime(e, other *Expr, et EvalType) (*Expr, error) {
 	if EvalOf(e.Type) == et {
 		return e, nil
 	}
-	c, err := b.looseTime(e, et)
+	c, err := b.looseTime(b.truncatedBeside(e, other), et)
 	switch {
 	case err != nil || c.IsNull():
 		return c, err
