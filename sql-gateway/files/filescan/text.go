@@ -184,7 +184,18 @@ func (r *reader) openPiece(t *textRange, p tabular.Piece) (executor.Scan, error)
 func (s *pieceScan) NextRows(context.Context) (executor.Batch, error) {
 	const cellsMax = 64 << 10 // of a batch
 	n, err := s.records.Next(max(min(s.reader.batchRows, cellsMax/(len(s.columns)+1)), 1))
-	return s.begin(n), s.in.uncounted(err)
+	b := s.begin(n)
+	if err != nil {
+		return b, s.in.uncounted(err)
+	}
+	for col := range s.columns {
+		if s.reader.Columns[col].Origin.Rule.Interprets() {
+			if err := s.Load(col, nil); err != nil {
+				return b, err
+			}
+		}
+	}
+	return b, nil
 }
 
 // Next implements executor.Operator.

@@ -5,10 +5,13 @@ import (
 	"compress/gzip"
 	"context"
 	"fmt"
+	"math/rand/v2"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/pingcap/tipb/go-tipb"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
@@ -187,38 +190,82 @@ func TestIgnoreErrors(t *testing.T) {
 func TestSampleDecidesNoValue(t *testing.T) {
 	for format, cells := range map[Format][]string{
 		CSV: {"", "n/a", "7", "2.5", "2.25", "3.10", "007", "+12", "-1", "x", "true", "03/04/2026", "13/04/2026",
-			"2026-01-02T10:00:00Z", "2099-01-02T10:00:00Z", "2026-01-02T10:00:00.123456789Z"},
-		JSON: {"null", "NaN", "7", "2.25", `"x"`, `"2026-01-02"`, "true", `{"a": 1}`, "[Infinity]"},
+			"2026-01-02T10:00:00Z", "2099-01-02T10:00:00Z", "2026-01-02T10:00:00.123456789Z", "12E3", "1.5e3", "1e300", "12 €", "2.25 €",
+			"$7", "5%", `"1,234"`, `"1,234.5"`, `"2,5"`, "1.234.567", "1.234", "(12)", "(1.50)", "12-", "12.-", "+1.5", "-0", "0", ".5",
+			"5.", " 7", `" 7"`, `""`, "-", "NULL", "1 234", "123456789012345678901", "0.1234567890123456", "2026-01-02", "2026-1-2", "02.01.26",
+			"13.01.2026", "04/13/2026", "2 Jan 2026", "2026-01-02 10:00", "2026-01-02 00:00:00", "2026-01-02 10:00:00.5",
+			"2026-01-02T10:00:00+02:00", "10:00", "10:00:01", "3:45 PM", "FALSE"},
+		JSON: {"null", "NaN", "7", "2.25", `"x"`, `"2026-01-02"`, "true", `{"a": 1}`, "[Infinity]", "12E3", "1e300", "2.50", "-0", `"7"`,
+			`""`, `"n/a"`, `"2026-01-02T10:00:00Z"`, `"13/04/2026"`, "123456789012345678901", "0.1234567890123456", "[]"},
 	} {
 		header, line := "id,v\n", "1,%s\n"
 		if format == JSON {
 			header, line = "", "{\"id\": 1, \"v\": %s}\n"
 		}
-		for _, usual := range cells {
-			for _, late := range cells {
-				f := files{"f": header + strings.Repeat(fmt.Sprintf(line, usual), 8) + fmt.Sprintf(line, late)}
-				options := with("header=true", "sample_size=4", "ignore_errors=true")
-				read := func(typing Typing) ([]string, error) {
-					for {
-						var out result
-						table, err := typing.Describe(t.Context(), f.access(), format, []string{"f"}, options)
-						if err == nil {
-							out, err = query{}.run(t.Context(), table)
-						}
-						if !typing.Correct(err) {
-							return out.rows, err
-						}
-					}
-				}
-				want, wantErr := read(Typing{Whole: true})
-				got, err := read(Typing{})
-				if !assert.Equal(t, wantErr, err, "%s after %s", late, usual) || err != nil {
-					continue
-				}
-				assert.Len(t, got, 9, "%s after %s", late, usual)
-				assert.Equal(t, want, got, "%s after %s", late, usual)
-			}
+		var cases [][3]string // two cells of the sample, and a late one
+		if format == CSV {
+			cases = [][3]string{{"7", "7", "12E3"}, {"12 €", "12 €", "7"}, {"(12)", "(12)", "7"}, {`"2,5"`, `"2,5"`, "7"},
+				{"7", "7", `" 7"`}, {"7", "", `""`}, {"7", `""`, ""}, {"3.10", "2.5", "7"},
+				{"2026-01-02", "2026-01-02", "2026-01-02 00:00:00"}}
 		}
+		random := rand.New(rand.NewPCG(1, uint64(format)))
+		for range 10 * len(cells) {
+			c := [3]string{cells[random.IntN(len(cells))], cells[random.IntN(len(cells))], cells[random.IntN(len(cells))]}
+			cases = append(cases, [3]string{c[0], c[random.IntN(2)], c[2]})
+		}
+		for _, c := range cases {
+			f := files{"f": header + strings.Repeat(fmt.Sprintf(line+line, c[0], c[1]), 4) + fmt.Sprintf(line, c[2])}
+			_, want, wantErr := readCorrecting(t, Typing{Whole: true}, f, format, query{})
+			table, got, err := readCorrecting(t, Typing{}, f, format, query{})
+			if !assert.Equal(t, wantErr, err, "%q", c) || err != nil {
+				continue
+			}
+			if table.Columns[1].Type == "DOUBLE" { // the whole file may have a DECIMAL, which prints the same numbers differently
+				want, got = asDoubles(want), asDoubles(got)
+			}
+			assert.Len(t, got, 9, "%q", c)
+			assert.Equal(t, want, got, "%q", c)
+		}
+	}
+}
+
+func asDoubles(rows []string) []string {
+	for i, row := range rows {
+		if f, err := strconv.ParseFloat(strings.TrimPrefix(row, "1|"), 64); err == nil {
+			rows[i] = fmt.Sprint(f + 0) // without the sign of a zero
+		}
+	}
+	return rows
+}
+
+// readCorrecting reads the file f with a sample of four rows, and again after each wrong guess.
+func readCorrecting(t *testing.T, typing Typing, f files, format Format, q query) (*Table, []string, error) {
+	options := with("header=true", "sample_size=4", "ignore_errors=true")
+	for {
+		var out result
+		table, err := typing.Describe(t.Context(), f.access(), format, []string{"f"}, options)
+		if err == nil {
+			out, err = q.run(t.Context(), table)
+		}
+		if !typing.Correct(err) {
+			return table, out.rows, err
+		}
+	}
+}
+
+// The values of the selected rows do not depend on which others a condition leaves out.
+func TestConditionDecidesNoValue(t *testing.T) {
+	id := fieldOf("BIGINT")
+	first := query{where: []*tipb.Expr{call(tipb.ScalarFuncSig_EQInt, ref(0, id), integer(1))}}
+	for _, cell := range []string{"-", "NULL", "12 €", "13/04/2026", "true", `"1,234"`, "2026-01-02T10:00:00Z"} {
+		usual := cell
+		if len(cell) < 2 || cell == "NULL" {
+			usual = "5"
+		}
+		f := files{"f": "id,v\n1," + cell + "\n" + strings.Repeat("2,"+usual+"\n", 8) + "2,abc\n"}
+		_, got, err := readCorrecting(t, Typing{}, f, CSV, first)
+		require.NoError(t, err)
+		require.Equal(t, []string{"1|" + strings.Trim(cell, `"`)}, got)
 	}
 }
 

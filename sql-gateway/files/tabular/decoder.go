@@ -62,7 +62,7 @@ func NewDecoder(name string, rule Rule, field *tipb.FieldType, loc *time.Locatio
 		c.notation = min(c.sql.notations.first(), text)
 	}
 	switch d.quick = func(*vector.Builder, cell) bool { return false }; {
-	case rule.Open != 0:
+	case rule.Open != 0, numbers.has(c.notation) && (rule.lacksSpelling(0) || rule.Guess && rule.Unit != ""):
 	case c.notation == text && (c.sql.name == "VARCHAR" || strings.HasSuffix(c.sql.name, "TEXT")):
 		d.quick = d.quickText
 	case c.notation == pointNumber && c.sql.name == "DOUBLE":
@@ -115,8 +115,8 @@ func (d *Decoder) quickDouble(b *vector.Builder, v cell) bool {
 
 func (d *Decoder) quickTime(b *vector.Builder, v cell) bool {
 	n := len(v.text)
-	return (n == len(time.DateOnly) || n == len(time.DateTime)) && inferableFrom[v.form].has(dayFirst) && v.text[0] != '0' &&
-		d.target.AppendFast(b, v.text)
+	return (n == len(time.DateOnly) || n == len(time.DateTime) && d.field.Tp != vector.TypeDate) &&
+		inferableFrom[v.form].has(dayFirst) && v.text[0] != '0' && d.target.AppendFast(b, v.text)
 }
 
 // AppendText appends the value of a text that is not in a file.
@@ -126,10 +126,13 @@ func (d *Decoder) AppendText(b *vector.Builder, text string) error {
 
 // append appends cell i of a record of l.
 func (d *Decoder) append(b *vector.Builder, l *layout, i int, v cell) error {
-	if v.form == absent {
+	switch {
+	case d.rule.lacksForm(v):
+		return d.contradiction(v, errMisfit)
+	case v.form == absent:
 		b.AppendNull()
 		return nil
-	} else if d.quick(b, v) {
+	case d.quick(b, v):
 		return nil
 	}
 	c := &d.out.conversion
@@ -209,7 +212,7 @@ func (d *Decoder) check(l *layout, v cell) error {
 		s.traits &^= shortYear
 	}
 	truncated := s.has(beyondMicros) && c.sql.scale == fractionMax && (r.Declared || seen.has(beyondMicros)) // and reported
-	if c.round && !truncated || r.Guess && !truncated && s.scale > max(c.sql.scale, r.Scale) ||
+	if c.round && !truncated || r.Guess && !truncated && s.scale > max(c.sql.scale, r.Scale) || r.lacksSpelling(s.traits) ||
 		r.mayBeLabels() && r.respells(s.scale, s.needed < s.scale) || c.sql.name == "DATE" && s.has(daytime) ||
 		c.sql.rounds != 0 && (s.floatLosses(d.literal, v.form, 0)&^seen).has(c.sql.rounds) ||
 		!r.Declared && ((s.traits&^seen).has(spellings) || s.unit != r.Unit || s.has(zoned) != seen.has(zoned)) {

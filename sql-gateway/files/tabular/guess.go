@@ -3,6 +3,7 @@ package tabular
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -37,9 +38,6 @@ func (r Rule) Narrowed(instants, failed bool) Rule {
 	return r
 }
 
-// proofs has the traits by which a cell shows that its column has quantities, and not labels; see printLoss.
-const proofs = quantity | negative | fractional | scientific | unevenGroups
-
 // leaveOpen records the notations that later cells may prove for a column that is text in the sample.
 func (r *Rule) leaveOpen(c *column) {
 	open := c.possible & c.inferable
@@ -47,7 +45,58 @@ func (r *Rule) leaveOpen(c *column) {
 		r.Open = uint16(open)
 	} else if p := &c.profiles[min(open.first(), text)]; open != 0 && !p.has(leadingZeros) {
 		r.Open, r.Traits = 1<<open.first(), uint64(p.traits|dependent) // not 0, which stands for no values
+		r.Scale = p.most.scale
+		r.noteSpellings(c, p)
 	}
+}
+
+// spelling returns those traits of a value by which its column gets a type, beyond its size. The type depends on which combinations
+// occur, and not on how often. So a value leaves it alone if the sample has one of the same spelling.
+func (r *Rule) spelling(t traits) uint64 {
+	if r.Open != 0 { // almost any trait can show that the values are no labels
+		return uint64(t &^ (zero | beyondInt | beyondFloat | swappable | daytime))
+	} else if traits(r.Traits).has(fractional) { // programs print only the very small and large numbers with exponents
+		t &^= scientific
+	}
+	const deciding = leadingZeros | plusSign | parentheses | trailingMinus | thousands | decimalComma | scientific | hasClock | zoned
+	return uint64(t & deciding)
+}
+
+func (r *Rule) noteSpellings(c *column, p *profile) {
+	r.Cells = uint64(c.cells.traits)
+	for _, b := range p.buckets {
+		if s := r.spelling(b.traits); !slices.Contains(r.Spellings, s) {
+			r.Spellings = append(r.Spellings, s)
+		}
+	}
+}
+
+// lacksSpelling reports whether the rule is a guess, and its sample has no value that is spelled like one with these traits.
+func (r *Rule) lacksSpelling(t traits) bool {
+	return r.Guess && !slices.Contains(r.Spellings, r.spelling(t))
+}
+
+// lacksForm is lacksSpelling for the spaces and the emptiness of a cell in a column that is not text. Only text distinguishes NULL
+// from the empty string.
+func (r *Rule) lacksForm(v cell) bool {
+	value, seen, exact := trim(v.text), traits(r.Cells), v.form == quoted || v.form == textual || v.form == verbatim
+	switch {
+	case !r.Guess || notation(r.Notation) == text:
+		return false
+	case len(value) > 0 && v.form != absent:
+		return exact && len(value) < len(v.text) && !seen.has(ownSpaces)
+	case exact:
+		return !seen.has(emptyString)
+	}
+	return seen.has(emptyString)
+}
+
+// Interprets reports whether a guess gives cells other values than they have as text, such as NULL for n/a. Those values depend on
+// the other cells of the column, so a scan must also check the rows that its query does not select.
+func (r *Rule) Interprets() bool {
+	k := notation(r.Notation)
+	return r.Guess && k != text && (len(r.Marks) > 0 || k == boolean || traits(r.Cells).has(emptyString|ownSpaces) ||
+		traits(r.Traits).has(notSQL|plusSign|scientific|zoned))
 }
 
 // mayBeLabels reports whether the decimals of a sample become text if their trailing zeros turn out uneven, as in 3.9 and 3.10.
@@ -82,7 +131,7 @@ func (d *Decoder) checkText(v cell) error {
 		var s scalar
 		var ok bool
 		d.literal, ok = s.read(d.literal[:0], cell{value, v.form}, k, d.out.options)
-		if ok && (r.Traits == 0 || (s.traits &^ traits(r.Traits)).has(proofs)) {
+		if ok && (r.Traits == 0 || s.scale > r.Scale || r.lacksSpelling(s.traits)) {
 			return errMisfit
 		}
 	}

@@ -60,6 +60,9 @@ type Rule struct {
 	Traits             uint64
 	Unit               string
 	Marks              []string
+	// For a Guess, Spellings has the different results of Rule.spelling, and Cells the traits that do not depend on a notation.
+	Spellings []uint64
+	Cells     uint64
 }
 
 // SampledColumn is a column of a Sample.
@@ -193,6 +196,8 @@ func (s *Sample) Columns(ctx context.Context) (columns []SampledColumn, findings
 		if s.Partial && !out.requested && c.declared == "" {
 			if own.Rule.Type, own.Rule.Guess = out.roomyType(), true; out.notation == text && !o.AllText {
 				own.Rule.leaveOpen(c)
+			} else {
+				own.Rule.noteSpellings(c, p)
 			}
 		}
 		if counts := s.cells[c]; counts != nil {
