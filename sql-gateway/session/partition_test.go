@@ -38,11 +38,14 @@ var partitionings = []struct {
 }
 
 // partitionedRows generates random statements for the test table.
-type partitionedRows struct{ *rand.Rand }
+type partitionedRows struct {
+	*rand.Rand
+	primary string // lists the columns besides k that cannot be NULL
+}
 
 func (r partitionedRows) value(col byte) string {
 	switch {
-	case col != 'k' && r.IntN(10) == 0:
+	case col != 'k' && !strings.ContainsRune(r.primary, rune(col)) && r.IntN(10) == 0:
 		return "NULL"
 	case col == 'd':
 		return fmt.Sprintf("'200%d-%02d-%02d'", r.IntN(5), 1+r.IntN(12), 1+r.IntN(28))
@@ -101,7 +104,7 @@ func (r partitionedRows) change() string {
 	case 3:
 		return "REPLACE INTO %s VALUES " + r.rows(3)
 	case 4:
-		return "INSERT INTO %s VALUES " + r.rows(1) + " ON DUPLICATE KEY UPDATE a = VALUES(a), s = 'e'"
+		return "INSERT INTO %s VALUES " + r.rows(1) + " ON DUPLICATE KEY UPDATE a = VALUES(a), s = 'E'"
 	}
 	return "INSERT IGNORE INTO %s VALUES " + r.rows(10)
 }
@@ -129,17 +132,19 @@ func TestPartitionedMatchesUnpartitioned(t *testing.T) {
 	db := open(t, "")
 	db.SetMaxOpenConns(1)
 	for i, p := range partitionings {
-		r := partitionedRows{rand.New(rand.NewPCG(uint64(i), 7))}
+		r := partitionedRows{Rand: rand.New(rand.NewPCG(uint64(i), 7))}
 		name := fmt.Sprintf("by%d", i)
 		key := []string{
-			"",
-			", PRIMARY KEY (k" + otherColumns(p.columns, "k") + ")",
+			", PRIMARY KEY (k" + otherColumns(p.columns, "k") + ") CLUSTERED",
 			", UNIQUE KEY (a" + otherColumns(p.columns, "a") + "), KEY (k, s)",
-		}[r.IntN(3)]
+			", PRIMARY KEY (k" + otherColumns(p.columns, "k") + ") CLUSTERED, KEY (a)",
+			", UNIQUE KEY (k" + otherColumns(p.columns, "k") + ")",
+			"",
+		}[i%5]
 		if strings.Contains(key, "PRIMARY") {
-			key = strings.ReplaceAll(key, "PRIMARY", "UNIQUE") // columns may be NULL
+			r.primary = p.columns
 		}
-		columns := "(k INT NOT NULL, a INT, d DATE, t TIMESTAMP NULL, s VARCHAR(5)" + key + ") COLLATE utf8mb4_general_ci"
+		columns := "(k INT NOT NULL, a INT, d DATE, t TIMESTAMP, s VARCHAR(5)" + key + ") COLLATE utf8mb4_general_ci"
 		mustExec(t, db, "CREATE TABLE plain_"+name+" "+columns)
 		mustExec(t, db, "CREATE TABLE "+name+" "+columns+" PARTITION BY "+p.by)
 		for range 30 {
@@ -152,6 +157,7 @@ func TestPartitionedMatchesUnpartitioned(t *testing.T) {
 		}
 		all := "SELECT k, a, d, t, s FROM %s ORDER BY k, a, d, t, s"
 		rows := partitionLines(t, db, fmt.Sprintf(all, "plain_"+name))
+		require.NotEmpty(t, rows, p.by)
 		require.Equal(t, rows, partitionLines(t, db, fmt.Sprintf(all, name)), p.by)
 		require.Contains(t, partitionLines(t, db, "CHECK TABLE "+name)[0], "| status | OK")
 		mustExec(t, db, "ALTER TABLE "+name+" REMOVE PARTITIONING")

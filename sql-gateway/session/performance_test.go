@@ -14,8 +14,10 @@ import (
 func TestPerformanceTablesAreReadable(t *testing.T) {
 	parallel(t)
 	c := connect(t, secondGateway(t))
-	for _, table := range lines(t, c.Conn, `select concat(table_schema, '.', table_name) from information_schema.tables
-		where table_schema in ('performance_schema', 'sys')`) {
+	tables := lines(t, c.Conn, `select concat(table_schema, '.', table_name) from information_schema.tables
+		where table_schema in ('performance_schema', 'sys')`)
+	require.Subset(t, tables, []string{"performance_schema.data_locks", "sys.innodb_lock_waits"})
+	for _, table := range tables {
 		rows, err := c.QueryContext(t.Context(), "select * from "+table)
 		require.NoError(t, err, table)
 		names, err := rows.Columns()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/tests/lib/sqlgen"
 	"github.com/scree-db/scree/tests/lib/sqlgen/randomschema"
 )
@@ -87,7 +88,7 @@ func compareRecorded(ctx context.Context, t *testing.T, path string, rewrite fun
 	ours := openOurs(t)
 	lines := bufio.NewScanner(file)
 	lines.Buffer(nil, 1<<20)
-	asked := 0
+	asked, broadcasts := 0, map[string]uint64{} // the counter is the process's, so the callers must not be parallel
 	for lines.Scan() {
 		var want recordedQuery
 		require.NoError(t, json.Unmarshal(lines.Bytes(), &want))
@@ -97,13 +98,19 @@ func compareRecorded(ctx context.Context, t *testing.T, path string, rewrite fun
 			continue
 		}
 		for _, where := range []string{"ON", "OFF"} {
-			require.NoError(t, ours.exec(ctx, "SET tidb_opt_broadcast_join = "+where))
+			require.NoError(t, ours.exec(ctx, broadcasting[where]))
+			before := optimization.BroadcastJoin.Applications()
 			require.Equal(t, want, recordResult(want.Query, want.Ordered, resultOf(ctx, t, ours, want.Query, want.Ordered)))
+			broadcasts[where] += optimization.BroadcastJoin.Applications() - before
 		}
 		asked++
 	}
 	require.NoError(t, lines.Err())
 	require.Positive(t, asked)
+	if *oursDSN == "" {
+		require.Positive(t, broadcasts["ON"])
+		require.Zero(t, broadcasts["OFF"])
+	}
 }
 
 func recordQueries(ctx context.Context, t *testing.T) {

@@ -72,10 +72,16 @@ func loadTables(ctx context.Context, t *testing.T, tables []sqlgen.Table, ours, 
 	require.NoError(t, judge.exec(ctx, judgeLimit))
 }
 
+// broadcasting has the settings for joins with and without broadcasts. The tables are below the size from which one pays.
+var broadcasting = map[string]string{
+	"ON":  "SET tidb_opt_broadcast_join = ON, scree_disabled_optimizations = 'size_thresholds'",
+	"OFF": "SET tidb_opt_broadcast_join = OFF, scree_disabled_optimizations = ''",
+}
+
 // compareQuery runs a query in both ways and returns how many answers differ from the wanted one.
 func compareQuery(ctx context.Context, t *testing.T, ours *server, query string, ordered bool, want result) (failed int) {
 	for _, where := range []string{"ON", "OFF"} {
-		require.NoError(t, ours.exec(ctx, "SET tidb_opt_broadcast_join = "+where))
+		require.NoError(t, ours.exec(ctx, broadcasting[where]))
 		got := resultOf(ctx, t, ours, query, ordered)
 		if got.equal(want) {
 			continue

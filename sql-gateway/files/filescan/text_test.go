@@ -319,12 +319,15 @@ func checkDivision(ctx context.Context, t require.TestingT, body, dialect string
 	options := with("all_varchar=true", "header=true", "sep=,", "dialect="+dialect, "encoding=utf-8", "sample_size=2",
 		"max_line_size=40")
 	o.InPlace = tabular.InPlace{Kind: tabular.DelimitedText, FullRows: true, SpanMax: 40, SampleLines: 2}
+	// The head alone has the same columns, also if Describe already refuses a record of the body.
+	head, err := new(Typing).Describe(ctx, files{"f": strings.TrimSuffix(text, body)}.access(), CSV, []string{"s3://b/f"}, options)
+	require.NoError(t, err)
+	want, wantErr := imported(ctx, text, o, head, time.UTC)
+	var got result
 	table, err := new(Typing).Describe(ctx, files{"f": text}.access(), CSV, []string{"s3://b/f"}, options)
-	if err != nil {
-		return // the header is detected from more records than the sample has
+	if err == nil {
+		got, err = q.run(ctx, table)
 	}
-	want, wantErr := imported(ctx, text, o, table, time.UTC)
-	got, err := q.run(ctx, table)
 	if wantErr != nil {
 		require.Error(t, err, wantErr)
 		return
