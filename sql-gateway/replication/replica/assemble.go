@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"uuid"
 
 	"github.com/go-mysql-org/go-mysql/replication"
-	"github.com/google/uuid"
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
@@ -128,10 +128,10 @@ func (a *assembler) add(e *replication.BinlogEvent) *Transaction {
 
 // formatGTID formats a GTID in MySQL's notation.
 func formatGTID(sid []byte, tag string, number int64) string {
-	id, err := uuid.FromBytes(sid)
-	if err != nil {
+	if len(sid) != len(uuid.UUID{}) {
 		return ""
 	}
+	id := uuid.UUID(sid)
 	if tag != "" {
 		return id.String() + ":" + tag + ":" + strconv.FormatInt(number, 10)
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/pingcap/tipb/go-tipb"
 	"github.com/shopspring/decimal"
 
