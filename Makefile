@@ -19,7 +19,6 @@ ROWS     ?= 50000
 STORES   ?= 1000
 REGIONS  ?= 1000000
 DEBIAN    ?= http://deb.debian.org/debian
-TPCDS_KIT ?= https://github.com/gregrahn/tpcds-kit
 # Code that is older than the linters, which the first release has, is left as it is.
 LINTED_SINCE = $(firstword $(shell cat tests/process/testdata/releases))
 # The Go API, as docs/guides/go-client.md lists it, and the last release, with which it must stay compatible.
@@ -63,7 +62,7 @@ export GOFLAGS += -trimpath -gcflags=all=-dwarf=false
 export GOGC ?= 400
 
 .DEFAULT_GOAL := help
-.PHONY: help help-all pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults overloads node-tasks standby sim sim-txn differential coverage contexts histories isolation idioms footprints privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo serial steady judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels mysqld duckdb duckdb-update duckdb-driver tpcds debian
+.PHONY: help help-all pyarrow build release package image run dev fmt reference lint api test test-short releases kills faults overloads node-tasks standby sim sim-txn differential coverage contexts histories isolation idioms footprints privileges copies scale-pd large-arguments explore race race-core pebble-invariants mysql check check-all bench bench-analytics bench-optimizations bench-long shapes soak bin/bench pgo serial steady judge judge-mode judge-coverage fuzz audit clean tools clients browser drivers replication applications operator ycsb juicefs kernels mysqld duckdb duckdb-update duckdb-driver debian
 
 help: TARGETS = build|run|dev|fmt|check|test|lint|reference|bench|release|clean|help-all
 help-all: TARGETS = [a-z-]+
@@ -239,7 +238,7 @@ bench-analytics: release bin/bench ## the analytical sets beside DuckDB, with an
 	rm -rf bin/reports
 	for topology in playground nodes production; do $(ANALYTICS) -set tpch -topology $$topology || exit 1; done
 	for set in ssb hits h2o events reports; do $(ANALYTICS) -set $$set || exit 1; done
-	if $(MAKE) tpcds; then $(ANALYTICS) -set tpcds; fi
+	$(if $(TPCDS),$(ANALYTICS) -set tpcds -tpcds $(TPCDS))
 	if $(MAKE) debian; then $(ANALYTICS) -set debian && $(ANALYTICS) -set languages; fi
 	bin/bench -reports bin/reports -publish docs/reference/performance.md
 	bin/bench -files -scale 1 -runs 4 $(PEER) $(PUBLISH) files
@@ -309,10 +308,6 @@ duckdb-update: duckdb ## update that program to the newest release on conda-forg
 
 duckdb-driver: ## build bin/duckdb-driver, the DuckDB of tools/duckdb, for benchmarks (needs a C compiler)
 	cd tools/duckdb && CGO_ENABLED=1 $(GO) build -o ../../bin/duckdb-driver .
-
-tpcds: ## fetch and build the generators of TPC-DS, which `make bench` runs (needs git, a C compiler, lex and yacc)
-	test -d bin/tpcds-kit || git clone --depth 1 $(TPCDS_KIT) bin/tpcds-kit
-	$(MAKE) -C bin/tpcds-kit/tools dsdgen dsqgen CFLAGS="-O2 -fcommon -w -DLINUX -D_FILE_OFFSET_BITS=64 -D_LARGEFILE_SOURCE"
 
 debian: ## download the package indexes of Debian 12, which `make bench` loads as skewed, correlated tables and as text (90 MB)
 	for index in binary-amd64/Packages source/Sources Contents-amd64 Contents-all; do \

@@ -44,7 +44,7 @@ func (o *analyticsOptions) register(fs *flag.FlagSet) {
 		"debian (joins of skewed, correlated data) or languages (real text)")
 	fs.StringVar(&o.queries, "queries", "", "for -analytics: a pattern of the names of queries to run; empty: all")
 	fs.BoolVar(&o.evict, "evict", false, "for -analytics: remove the data from the page cache before each query after the restart")
-	fs.StringVar(&o.tpcds, "tpcds", "bin/tpcds-kit", "for -set tpcds: its generators, from `make tpcds`")
+	fs.StringVar(&o.tpcds, "tpcds", "", "for -set tpcds: the directory of the TPC's kit, with tools/dsdgen and tools/dsqgen built")
 	fs.StringVar(&o.debian, "debian", "bin/debian", "for -set debian and languages: the package indexes, from `make debian`")
 	fs.IntVar(&o.cores, "cores", 0, "for -analytics: also run both engines with this many threads, "+
 		"and estimate their times on as many cores")

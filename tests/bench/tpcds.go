@@ -18,7 +18,7 @@ import (
 	"github.com/scree-db/scree/internal/tpch"
 )
 
-// dsKit is the directory of the TPC-DS kit, which `make tpcds` fetches and builds.
+// dsKit is the directory of the TPC-DS kit, in which the caller has built the generators.
 type dsKit string
 
 // dsSeed is the seed of all query parameters.
@@ -28,7 +28,7 @@ func newTPCDS(o *options) (*sets.Set, error) {
 	kit := dsKit(o.analytics.tpcds)
 	schema, err := os.ReadFile(filepath.Join(string(kit), "tools", "tpcds.sql"))
 	if err != nil {
-		return nil, fmt.Errorf("read the TPC-DS kit (run make tpcds): %w", err)
+		return nil, fmt.Errorf("read the TPC-DS kit, whose directory -tpcds names: %w", err)
 	}
 	s := &sets.Set{
 		Name: "tpcds", Database: "tpcds", Scale: o.scale, SQLMode: sets.StandardSQL, Schema: sets.Statements(string(schema)),

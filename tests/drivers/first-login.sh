@@ -3,7 +3,7 @@
 # its account at a gateway that has just started: in a new cluster, and again after a restart.
 # Usage: tests/drivers/first-login.sh DIRECTORY [DRIVER...]
 #
-# DIRECTORY has mysql-connector-j.jar, from clone.sh, and gets Node's packages. Debian has the other drivers:
+# DIRECTORY has mysql-connector-j.jar (9.1.0), and gets Node's packages. Debian has the other drivers:
 # mariadb-client default-jdk-headless libmariadb-java python3-pymysql python3-mysqldb php-cli php-mysql ruby-mysql2
 # Debian lacks MySQL's own client. It is tested if `make mysqld` has installed it, or if MYSQL_CLIENT names it.
 # shellcheck disable=SC2016 # the programs read their environment themselves
@@ -12,7 +12,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 bin=$(cd "$here/../.." && pwd)/bin
 scree=${SCREE_BIN:-$bin/scree}
-packages=$(cd "${1:?the directory of clone.sh}" && pwd)
+packages=$(cd "${1:?the directory with mysql-connector-j.jar}" && pwd)
 shift
 mysql_client=${MYSQL_CLIENT:-$bin/.mysql/bin/mysql}
 all='connector_j mariadb go_sql_driver pymysql mysqlclient mysqlnd node_mysql2 ruby_mysql2 mariadb_java mariadb_node'

@@ -2,7 +2,14 @@
 # Runs the test suites that MySQL's drivers and ORMs bring along against bin/scree, and fails for a test that fails here and is not in
 # the list of known ones. A suite's output is kept in DIRECTORY/SUITE.log. Usage: tests/drivers/run.sh DIRECTORY [SUITE...]
 #
-# DIRECTORY holds checkouts of the suites, as clone.sh makes them. Python's need pytest and PyMySQL, Django's
+# DIRECTORY holds the sources of the suites, in these folders. The lists of known failures are for these versions:
+#
+#   go-sql-driver  go-sql-driver/mysql       mysql2     sidorares/node-mysql2
+#   pymysql        PyMySQL/PyMySQL           sequelize  sequelize/sequelize 6.37.8
+#   sqlalchemy     sqlalchemy/sqlalchemy 1.4 django     django/django 3.2.25
+#   langchain      empty: it is installed from npm
+#
+# Python's need pytest and PyMySQL, Django's
 # what Debian's python3-django and python3-mysqldb need, Node's get their packages from npm. The last three take about 20 minutes on two cores.
 set -euo pipefail
 
