@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/pingcap/tipb/go-tipb"
 
@@ -33,6 +34,7 @@ type Table struct {
 	sources []string
 	layout  textLayout
 	footers map[int]*footer // of the first files
+	planned []atomic.Bool   // for each file, whether a plan has kept it
 }
 
 // Column is a column of a Table.
@@ -101,14 +103,17 @@ func (ty *Typing) Describe(ctx context.Context, a Access, f Format, patterns []s
 			return nil, err
 		}
 	}
-	t := &Table{Format: f, Files: l.files, options: options, settings: s, opener: l.opener}
+	t := &Table{Format: f, Files: l.files, options: options, settings: s, opener: l.opener, planned: make([]atomic.Bool, len(l.files))}
 	for _, file := range t.Files {
 		t.Bytes += file.Size
 	}
 	if f == Parquet {
 		err = t.describeParquet(ctx)
 	} else {
-		err = t.describeText(ctx, ty.Whole)
+		err = t.describeText(ctx, ty.Whole, ty.scanned)
+	}
+	if t.Guess {
+		ty.guesses = append(ty.guesses, t)
 	}
 	if err == nil {
 		err = t.addPathColumns(ctx)

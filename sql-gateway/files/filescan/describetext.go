@@ -47,24 +47,32 @@ func (l *textLayout) check(f *File, text *tabular.Text) error {
 	return nil
 }
 
-// describeText infers the columns from a sample, which has all rows if whole is true or if fewer are ambiguous.
-func (t *Table) describeText(ctx context.Context, whole bool) error {
+// describeText infers the columns from a sample, which has all rows if whole is true or if fewer are ambiguous. In any case it
+// has all rows of the files whose paths are in scanned.
+func (t *Table) describeText(ctx context.Context, whole bool, scanned map[string]bool) error {
 	s, files := t.settings, len(t.Files)
 	sample, rows := tabular.NewSample(&s.text), s.text.SampleLines
 	if whole {
 		rows = 0
 	}
 	if rows > 0 && !s.union && files > sampledFilesMax {
-		files, sample.Partial = sampledFilesMax, true
+		files = sampledFilesMax
 	}
+	var sampled []*File
+	for i := range t.Files {
+		if f := &t.Files[i]; i < files || scanned[f.Path] {
+			sampled = append(sampled, f)
+		}
+	}
+	sample.Partial, sample.Corrects = len(sampled) < len(t.Files), len(scanned) > 0 && s.text.SampleLines > 0
 	rows, sample.CheckWidth = max(rows/files, min(rows, leastSampleRows)), checkWidth
 	type detected struct {
 		file *textFile
 		text *tabular.Text
 	}
 	const width = 4
-	err := inOrder(ctx, files, width, func(_ context.Context, i int) (d detected, err error) {
-		d.file = &textFile{ctx: ctx, opener: t.opener, file: &t.Files[i]}
+	err := inOrder(ctx, len(sampled), width, func(_ context.Context, i int) (d detected, err error) {
+		d.file = &textFile{ctx: ctx, opener: t.opener, file: sampled[i]}
 		d.text, err = d.file.detect(&s.text)
 		return d, err
 	}, func(i int, d detected) error {
@@ -76,8 +84,11 @@ func (t *Table) describeText(ctx context.Context, whole bool) error {
 			if t.layout.HasHeader = d.text.HasHeader(); t.layout.HasHeader && !s.union {
 				t.layout.Names = slices.DeleteFunc(slices.Clone(d.text.Names()), func(name string) bool { return name == "" })
 			}
-		} else if err := t.layout.check(&t.Files[i], d.text); err != nil {
+		} else if err := t.layout.check(sampled[i], d.text); err != nil {
 			return err
+		}
+		if scanned[sampled[i].Path] {
+			return sample.Add(ctx, d.text, 0)
 		}
 		return sample.Add(ctx, d.text, rows)
 	})
@@ -86,7 +97,7 @@ func (t *Table) describeText(ctx context.Context, whole bool) error {
 	}
 	columns, findings, err := sample.Columns(ctx)
 	if sample.Partial && errors.As(err, new(*tabular.AmbiguousError)) {
-		return t.describeText(ctx, true)
+		return t.describeText(ctx, true, scanned)
 	} else if err != nil {
 		return err
 	}

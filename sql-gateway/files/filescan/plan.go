@@ -104,6 +104,9 @@ func (t *Table) plan(ctx context.Context, r Request, rangeBytes int64) (*Task, e
 	if err != nil {
 		return nil, err
 	}
+	for _, i := range kept {
+		t.planned[i].Store(true)
+	}
 	var counters Counters
 	counters.Add(t.opener.counters.Load())
 	counters.Add(Counts{Files: int64(len(t.Files)), SkippedFiles: int64(len(t.Files) - len(kept))})

@@ -269,6 +269,41 @@ func TestConditionDecidesNoValue(t *testing.T) {
 	}
 }
 
+// A correction reads only the files that the query keeps, and leaves the other columns alone.
+func TestCorrectionIsLocal(t *testing.T) {
+	f := files{}
+	for day := 10; day < 30; day++ {
+		f[fmt.Sprintf("day=%d/f", day)] = "v,r\n9,0.14285714285714285\n120,0.5\n"
+	}
+	f["day=25/f"] += "unknown,1\n"
+	f["day=26/f"] += "\"not closed\n"
+	f["day=29/f"] += "1.5,1\n"
+	last := query{where: []*tipb.Expr{call(tipb.ScalarFuncSig_EQInt, ref(2, fieldOf("BIGINT")), integer(29))}}
+	var typing Typing
+	for _, want := range []string{"v BIGINT, r DOUBLE, day BIGINT", "v DECIMAL(18,1), r DOUBLE, day BIGINT"} {
+		table, err := typing.Describe(t.Context(), f.access(), CSV, []string{"*/f"}, nil)
+		require.NoError(t, err)
+		require.Equal(t, want, schemaOf(table))
+		out, err := last.run(t.Context(), table)
+		require.Equal(t, len(out.rows) < 3, typing.Correct(err), "%v", err)
+	}
+	one := files{"f": "v,r\n" + strings.Repeat("9,0.14285714285714285\n9,0.5\n", 4) + "1.5,1\n"}
+	table, _ := settled(t, Typing{}, one, CSV, "f", "sample_size=4")
+	require.Equal(t, "v DECIMAL(18,1), r DOUBLE", schemaOf(table))
+}
+
+// An infinity does not turn numbers into text, whose maximum would be wrong.
+func TestInfinityInText(t *testing.T) {
+	for _, word := range []string{"inf", "-Inf", "Infinity"} {
+		for _, sample := range []string{"sample_size=4", "sample_size=-1"} {
+			f := files{"f": "v\n" + strings.Repeat("1.5\n", 9) + word + "\n"}
+			require.Contains(t, errorOf(t, f, CSV, "f", sample), "SQL has no infinity")
+			require.Equal(t, "∅", rowsOf(t, describe(t, f, CSV, "f", sample, "nullstr="+word))[9])
+		}
+		require.Equal(t, []string{word, "Cav"}, rowsOf(t, describe(t, files{"f": "v\n" + word + "\nCav\n"}, CSV, "f", "header=true")))
+	}
+}
+
 // The sample also decides neither whether a column has numbers, nor which columns there are.
 func TestLateValuesGetTheirTypes(t *testing.T) {
 	empty := files{"f": "id,v\n" + strings.Repeat("1,\n", 9) + "2,99\n3,491\n"}

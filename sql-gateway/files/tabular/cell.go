@@ -191,6 +191,12 @@ func trim(value []byte) []byte {
 // missingMarks are common markers for a missing value.
 var missingMarks = setOf(`n/a na #n/a null nan none - -- --- – — ? . \n #div/0! #ref! #value! #name? #num! #null!`)
 
+// spellsInfinity reports whether a trimmed cell is an infinity as pandas, R, Java or PostgreSQL write it.
+func spellsInfinity(value []byte) bool {
+	word := bytes.TrimPrefix(value, []byte("-"))
+	return bytes.EqualFold(word, []byte("inf")) || bytes.EqualFold(word, []byte("infinity"))
+}
+
 func isMissing(value []byte) bool {
 	const longest = len("#div/0!")
 	if len(value) == 0 || len(value) > longest || len(value) > 4 && value[0] != '#' || isDigit(rune(value[0])) {

@@ -133,6 +133,8 @@ func (c *column) traitsOf(v cell, value []byte) (t traits) {
 	case len(value) == 0:
 		t.set(emptyString, exact)
 		t.set(blank, len(v.text) == 0 && v.isEmpty())
+	case f.options.Kind == DelimitedText && spellsInfinity(value): // among numbers, a Decoder refuses it
+		t |= infinite
 	case v.form == notFinite || v.form != octets && isMissing(value):
 		t |= missing
 		t.set(nonFinite, v.form == notFinite)

@@ -184,7 +184,7 @@ func (d *Decoder) check(l *layout, v cell) error {
 		return nil
 	case k == text:
 		return d.checkText(v)
-	case v.isInfinite():
+	case v.isInfinite(), c.options.Kind == DelimitedText && spellsInfinity(value):
 		return errInfinite
 	case len(value) == 0, v.form == notFinite, k == nested && v.form == document:
 		return nil
@@ -229,9 +229,12 @@ func (d *Decoder) contradiction(v cell, cause error) error {
 		value, wider = "a binary string", "BLOB"
 	}
 	origin, remedies := "its type", []string{o.spell("type", name+"="+wider) + " sets another type"}
+	if (errors.Is(cause, errMark) || errors.Is(cause, errInfinite)) && o.Kind == DelimitedText {
+		remedies = append(remedies, o.spell("null", string(trim(v.text)))+" makes it NULL")
+	}
 	switch {
 	case errors.Is(cause, errInfinite):
-		return fmt.Errorf("%s in column %s: %w; %s", value, name, cause, remedies[0])
+		return fmt.Errorf("%s in column %s: %w; %s", value, name, cause, strings.Join(remedies, ", "))
 	case d.rule.Narrow && (errors.Is(cause, errTooLong) || new(scalar).isWideTime(v, o)):
 		return &GuessError{fmt.Errorf("%s in column %s does not fit %s; %s", value, name, d.rule.Type, remedies[0]), name}
 	case d.out.sql.notations == times && !errors.Is(cause, errMisfit) && new(scalar).isWideTime(v, o):
@@ -243,9 +246,6 @@ func (d *Decoder) contradiction(v cell, cause error) error {
 		remedies = append(remedies, "union_by_name=true considers the types of all files")
 	case d.rule.Guess:
 		origin, remedies = "its type in the sample", append(remedies, o.spell("sample", "-1")+" samples all rows")
-	}
-	if errors.Is(cause, errMark) && o.Kind == DelimitedText {
-		remedies = append(remedies, o.spell("null", string(trim(v.text)))+" makes it NULL")
 	}
 	err := fmt.Errorf("%s in column %s does not fit %s, %s; %s", value, name, d.rule.Type, origin, strings.Join(remedies, ", "))
 	if d.rule.Guess {

@@ -84,6 +84,8 @@ type Sample struct {
 	Rows, Bytes int64
 	// Partial is true if the files have other rows too. The caller sets it if it leaves out files.
 	Partial bool
+	// Corrects is true if the sample replaces a smaller one. Its binary fractions are then DOUBLE, as in that one.
+	Corrects bool
 	// CheckWidth, if not nil, is called with the number of columns before each row, and may refuse it.
 	CheckWidth func(columns int) error
 
@@ -199,6 +201,8 @@ func (s *Sample) Columns(ctx context.Context) (columns []SampledColumn, findings
 			} else {
 				own.Rule.noteSpellings(c, p)
 			}
+		} else if s.Corrects && !out.requested && out.roomyType() == "DOUBLE" {
+			own.Rule.Type = "DOUBLE"
 		}
 		if counts := s.cells[c]; counts != nil {
 			if own.Width = counts.bytes / counts.cells; len(counts.distinct) <= counts.cells/8 || int64(counts.cells) >= t.Rows {
