@@ -50,6 +50,8 @@ func testInstants(w *world, s session) {
 			s.want("SELECT id FROM "+file+" WHERE t = '"+last+"' OR t < '1961-01-01' ORDER BY id", "1; 3")
 			fine := fmt.Sprintf("'2026-03-01 %02d:00:00.123456789'", hours[1])
 			s.want("SELECT id FROM "+file+" WHERE t = "+fine+" AND t IN ("+fine+", '2000-01-01') AND t BETWEEN "+fine+" AND "+fine, "2")
+			s.do("SET @fine = "+fine, `PREPARE fine FROM "SELECT id FROM `+file+` WHERE t = ? AND t IN (?, ?) AND t BETWEEN ? AND ?"`)
+			s.want("EXECUTE fine USING @fine, @fine, @fine, @fine, @fine", "2")
 			s.want("SELECT id FROM (SELECT id, t AS u FROM "+file+" UNION SELECT id, t FROM "+file+") d WHERE "+fine+" = u", "2")
 			s.want("SELECT FLOOR(UNIX_TIMESTAMP(t)) FROM "+file+" WHERE t > '2050-01-01'", "4102358400")
 			s.want("SELECT MAX(COALESCE(t, t)) FROM (SELECT t FROM "+file+" UNION SELECT t FROM "+file+") u", last)

@@ -114,7 +114,7 @@ func (b *builder) scanOfFiles(t *schema.Table, ts *ast.TableSource, sc *scope) (
 			return nil, nil, sqlerr.New(mysql.ErrViewWrongList)
 		}
 		col := b.NewColumn(c.Type, strings.ToLower(alias+"."+c.Name))
-		col.Yields, col.Truncated = isText, c.Type.Decimal == scalar.MaxFsp
+		col.Yields, col.Truncated = isText, c.Type.Decimal == scalar.MaxFsp && !scalar.IsNumeric(c.Type)
 		scan.Cols, scan.Offsets = append(scan.Cols, col), append(scan.Offsets, i)
 		if !c.Hidden {
 			r.cols, r.fields = append(r.cols, col), append(r.fields, logical.Field{Name: c.Name, OrigName: c.Name, Type: c.Type})

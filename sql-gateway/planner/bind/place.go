@@ -42,6 +42,8 @@ type place struct {
 	amongStrings bool
 	// amongIntegers is set if all typed peers are integers. ft is a decimal if they differ in their signs.
 	amongIntegers bool
+	// truncated is set if the parameter is compared with the truncated times of a file.
+	truncated bool
 }
 
 // PlaceType returns the type of the place of a parameter in what has been bound, or nil if it has none.
@@ -133,6 +135,9 @@ func (c *Context) setPlace(m *test_driver.ParamMarkerExpr, p place) {
 func (b *builder) inPlace(e *scalar.Expr, at place) (*scalar.Expr, error) {
 	if at.keepsDecimal && scalar.EvalOf(e.Type) == scalar.EvalDecimal {
 		return e, nil
+	}
+	if at.truncated {
+		e = b.TruncatedTime(e)
 	}
 	if at.operand {
 		return b.InArithmetic(e, at.ft)
@@ -287,6 +292,7 @@ func (p *peers) finish() (err error) {
 	if p.lossless && ft != nil && scalar.EvalOf(ft) != scalar.EvalString {
 		at.ft, at.preferred = p.c.b.ConnType, ft
 	}
+	at.truncated = !p.chosen && slices.ContainsFunc(p.typed, (*scalar.Expr).IsTruncated)
 	for i, node := range p.untyped {
 		if ft != nil {
 			p.c.b.ctx.passPlace(node, at)
@@ -385,11 +391,13 @@ func (c *Context) placeBeside(node ast.ExprNode, values []*scalar.Expr) {
 	}
 	row, ok := astutil.Unparen(node).(*ast.RowExpr)
 	switch {
+	case !ok && len(values) == 1 && values[0].IsTruncated() && c.isUntyped(node):
+		c.passPlace(node, place{ft: values[0].Type, truncated: true})
 	case !ok && len(values) == 1:
 		c.place(node, values[0].Type)
 	case ok && len(row.Values) == len(values):
 		for i, field := range row.Values {
-			c.place(field, values[i].Type)
+			c.placeBeside(field, values[i:i+1])
 		}
 	}
 }

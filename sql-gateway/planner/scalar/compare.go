@@ -434,7 +434,10 @@ func (b *Builder) comparedTime(e, other *Expr, et EvalType) (*Expr, error) {
 	if EvalOf(e.Type) == et {
 		return e, nil
 	}
-	c, err := b.looseTime(b.truncatedBeside(e, other), et)
+	if other.IsTruncated() {
+		e = b.TruncatedTime(e)
+	}
+	c, err := b.looseTime(e, et)
 	switch {
 	case err != nil || c.IsNull():
 		return c, err

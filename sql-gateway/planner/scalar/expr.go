@@ -41,7 +41,7 @@ type Column struct {
 	InUTC bool
 	// Instant is the UTC column from which a projection computes this TIMESTAMP, or nil.
 	Instant *Column
-	// Truncated marks the times of a file, which have lost their digits after the microseconds; see Builder.truncatedBeside.
+	// Truncated marks the times of a file, which have lost their digits after the microseconds; see Builder.TruncatedTime.
 	Truncated bool
 	// fullScale is Expr.fullScale of the expression that the column carries.
 	fullScale bool
@@ -49,7 +49,7 @@ type Column struct {
 
 // InheritCoercion gives c the coercibility of e, and the digits with which it is printed.
 func (c *Column) InheritCoercion(e *Expr) {
-	c.Coercion, c.Yields, c.fullScale, c.Truncated = e.Coercion, e.Yields, e.fullScale, e.isTruncated()
+	c.Coercion, c.Yields, c.fullScale, c.Truncated = e.Coercion, e.Yields, e.fullScale, e.IsTruncated()
 	c.Explicit = e.Coercion == 0 && EvalOf(e.Type) == EvalString
 	if e.Coercion > 2 && EvalOf(e.Type) == EvalString {
 		c.Sources = []*Expr{e}
@@ -62,7 +62,7 @@ func (c *Column) MergeCoercions(list ...*Expr) {
 	for _, e := range list {
 		c.Coercion, c.Yields = min(c.Coercion, e.Coercion), c.Yields && (e.Yields || e.Coercion > 2)
 	}
-	c.fullScale, c.Truncated = slices.ContainsFunc(list, (*Expr).HasFullScale), slices.ContainsFunc(list, (*Expr).isTruncated)
+	c.fullScale, c.Truncated = slices.ContainsFunc(list, (*Expr).HasFullScale), slices.ContainsFunc(list, (*Expr).IsTruncated)
 	c.Explicit, c.Sources = c.Coercion == 0 && EvalOf(c.Type) == EvalString, list
 }
 
