@@ -112,8 +112,8 @@ func (ty *Typing) Describe(ctx context.Context, a Access, f Format, patterns []s
 	} else {
 		err = t.describeText(ctx, ty.Whole, ty.scanned)
 	}
-	if t.Guess {
-		ty.guesses = append(ty.guesses, t)
+	if f != Parquet {
+		ty.sampled = append(ty.sampled, t)
 	}
 	if err == nil {
 		err = t.addPathColumns(ctx)

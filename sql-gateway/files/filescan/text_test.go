@@ -239,8 +239,8 @@ func asDoubles(rows []string) []string {
 }
 
 // readCorrecting reads the file f with a sample of four rows, and again after each wrong guess.
-func readCorrecting(t *testing.T, typing Typing, f files, format Format, q query) (*Table, []string, error) {
-	options := with("header=true", "sample_size=4", "ignore_errors=true")
+func readCorrecting(t *testing.T, typing Typing, f files, format Format, q query, more ...string) (*Table, []string, error) {
+	options := with(append(more, "header=true", "sample_size=4", "ignore_errors=true")...)
 	for {
 		var out result
 		table, err := typing.Describe(t.Context(), f.access(), format, []string{"f"}, options)
@@ -266,6 +266,27 @@ func TestConditionDecidesNoValue(t *testing.T) {
 		_, got, err := readCorrecting(t, Typing{}, f, CSV, first)
 		require.NoError(t, err)
 		require.Equal(t, []string{"1|" + strings.Trim(cell, `"`)}, got)
+	}
+}
+
+// A given type leaves the decimal separator and the order of dates to all rows, too.
+func TestSampleDecidesNoNotation(t *testing.T) {
+	numbers := []string{"", "12", "1.342", "7,50", "7.5", "1,342", "1.234,5"}
+	dates := []string{"", "01/01/2024", "01/02/2024", "01/13/2024", "13/01/2024", "2024-01-02"}
+	for given, cells := range map[string][]string{"bigint": numbers, "decimal(14,2)": numbers, "double": numbers, "date": dates} {
+		for _, separator := range []string{";", "|"} {
+			for i := range len(cells) * len(cells) {
+				usual, late := cells[i/len(cells)], cells[i%len(cells)]
+				f := files{"f": strings.ReplaceAll("id;v\n"+strings.Repeat("1;"+usual+"\n", 8)+"1;"+late+"\n", ";", separator)}
+				_, want, wantErr := readCorrecting(t, Typing{Whole: true}, f, CSV, query{}, "types={v:"+given)
+				if usual == "1.342" && separator == "|" && wantErr != nil { // SQL's notation wins if all rows of the sample have it
+					_, want, wantErr = readCorrecting(t, Typing{Whole: true}, f, CSV, query{}, "types={v:"+given, "decimal_separator=.")
+				}
+				_, got, err := readCorrecting(t, Typing{}, f, CSV, query{}, "types={v:"+given)
+				assert.Equal(t, wantErr, err, "%s: %s%s%s", given, usual, separator, late)
+				assert.Equal(t, want, got, "%s: %s%s%s", given, usual, separator, late)
+			}
+		}
 	}
 }
 

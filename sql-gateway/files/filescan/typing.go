@@ -16,9 +16,9 @@ type Typing struct {
 	Stored, InUTC bool
 
 	wide []string // the columns that no narrow type holds
-	// guesses has the tables of the current attempt whose types are guesses, and scanned the paths of the files that the plans of
+	// sampled has the tables of the current attempt that have samples, and scanned the paths of the files that the plans of
 	// earlier attempts have kept. Samples have all rows of those, so that a file which the query skips decides nothing.
-	guesses []*Table
+	sampled []*Table
 	scanned map[string]bool
 }
 
@@ -35,19 +35,19 @@ func (ty *Typing) Correct(err error) bool {
 	return true
 }
 
-// addScanned moves the planned files of guesses to scanned, and reports whether any was new.
+// addScanned moves the planned files of sampled to scanned, and reports whether any was new.
 func (ty *Typing) addScanned() bool {
 	known := len(ty.scanned)
 	if ty.scanned == nil {
 		ty.scanned = make(map[string]bool)
 	}
-	for _, t := range ty.guesses {
+	for _, t := range ty.sampled {
 		for i := range t.Files {
 			if t.planned[i].Load() {
 				ty.scanned[t.Files[i].Path] = true
 			}
 		}
 	}
-	ty.guesses = nil
+	ty.sampled = nil
 	return len(ty.scanned) > known
 }

@@ -65,6 +65,8 @@ func NewDecoder(name string, rule Rule, field *tipb.FieldType, loc *time.Locatio
 	case rule.Open != 0, numbers.has(c.notation) && (rule.lacksSpelling(0) || rule.Guess && rule.Unit != ""):
 	case c.notation == text && (c.sql.name == "VARCHAR" || strings.HasSuffix(c.sql.name, "TEXT")):
 		d.quick = d.quickText
+	case c.notation == pointNumber && rule.Rivals != 0 && !rule.Settled:
+		d.quick = d.quickInteger
 	case c.notation == pointNumber && c.sql.name == "DOUBLE":
 		d.quick = d.quickDouble
 	case c.notation == pointNumber && rule.mayBeLabels():
@@ -199,7 +201,10 @@ func (d *Decoder) check(l *layout, v cell) error {
 	}
 	var s scalar
 	var ok bool
-	if d.literal, ok = s.read(d.literal[:0], cell{value, v.form}, c.notation, c.options); !ok {
+	trimmed := cell{value, v.form}
+	if d.literal, ok = s.read(d.literal[:0], trimmed, c.notation, c.options); d.hasRival(trimmed, d.literal, ok) {
+		return errRival
+	} else if !ok {
 		return errMisfit
 	}
 	if c.round = s.needed > c.sql.scale; times.has(c.notation) && s.has(hasDate) == (c.sql.name == "TIME") {
@@ -235,6 +240,10 @@ func (d *Decoder) contradiction(v cell, cause error) error {
 	switch {
 	case errors.Is(cause, errInfinite):
 		return fmt.Errorf("%s in column %s: %w; %s", value, name, cause, strings.Join(remedies, ", "))
+	case errors.Is(cause, errRival):
+		choice := choices[d.rule.Notation]
+		return &GuessError{error: fmt.Errorf("%s in column %s: the sample does not show the %s; %s decides, %s samples all rows",
+			value, name, choice.about, o.spell(choice.option, ""), o.spell("sample", "-1"))}
 	case d.rule.Narrow && (errors.Is(cause, errTooLong) || new(scalar).isWideTime(v, o)):
 		return &GuessError{fmt.Errorf("%s in column %s does not fit %s; %s", value, name, d.rule.Type, remedies[0]), name}
 	case d.out.sql.notations == times && !errors.Is(cause, errMisfit) && new(scalar).isWideTime(v, o):

@@ -115,6 +115,36 @@ func (d *Decoder) quickLabel(b *vector.Builder, v cell) bool {
 	return !d.rule.respells(len(fraction), bytes.HasSuffix(fraction, []byte("0"))) && d.quickNumber(b, v)
 }
 
+// noteRivals records how far the sample has decided the decimal separator or the date order of a column with a given type.
+func (r *Rule) noteRivals(t *Table, c *column) {
+	k := notation(r.Notation)
+	if family := k.family(); t.options.selected()&family == 0 {
+		r.Rivals = uint16(c.possible & family &^ (1 << k))
+		r.Settled = c.disputed(k).n > 0 || t.proven&family == 1<<k || k == pointNumber && c.file().dialect.impliesPoint()
+	}
+}
+
+var errRival = errors.New("the sample has not decided the notation")
+
+// hasRival reports whether a trimmed cell could have led to another notation. own is its literal, if ok.
+func (d *Decoder) hasRival(v cell, own []byte, ok bool) bool {
+	if ok && d.rule.Settled {
+		return false
+	}
+	for k := range notations(d.rule.Rivals).all {
+		var reads bool
+		if d.text, reads = new(scalar).read(d.text[:0], v, k, d.out.options); reads && (!ok || !bytes.Equal(d.text, own)) {
+			return true
+		}
+	}
+	return false
+}
+
+// quickInteger is quickNumber while the decimal separator is not settled.
+func (d *Decoder) quickInteger(b *vector.Builder, v cell) bool {
+	return bytes.IndexByte(v.text, '.') < 0 && d.quickNumber(b, v)
+}
+
 var errTooLong = errors.New("the text is too long")
 
 // checkText returns an error if a cell of a text column does not fit, or may show that the column is no text.

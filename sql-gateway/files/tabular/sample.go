@@ -52,6 +52,10 @@ type Rule struct {
 	Guess, Narrow bool
 	// Open has the notations that the sample of a text column has not ruled out. Traits is then 0 if it had no values.
 	Open uint16
+	// Rivals has, for a Given type, the other notations that a sample which lacks some rows has not ruled out. Settled is true if
+	// Notation wins where they read a cell differently.
+	Rivals  uint16
+	Settled bool
 	// Declared is true for a column of a format that has types. Of the fields below, it has only the Unit of durations.
 	Declared bool
 	// The other fields describe the cells of the sample. PaddedScale is the largest scale of those that end with a zero.
@@ -201,6 +205,8 @@ func (s *Sample) Columns(ctx context.Context) (columns []SampledColumn, findings
 			} else {
 				own.Rule.noteSpellings(c, p)
 			}
+		} else if s.Partial && out.requested && c.declared == "" {
+			own.Rule.noteRivals(t.Table, c)
 		} else if s.Corrects && !out.requested && out.roomyType() == "DOUBLE" {
 			own.Rule.Type = "DOUBLE"
 		}
