@@ -57,7 +57,7 @@ func newEvaluator(in Operator, exprs *exprSet, p *groupPlan) *evaluator {
 
 // next returns the next input batch.
 func (e *evaluator) next(ctx context.Context) (Batch, error) {
-	overload.Yield()
+	overload.Yield(ctx)
 	clear(e.computed)
 	if e.scan != nil && e.source.err == nil {
 		return e.scan.NextRows(ctx)

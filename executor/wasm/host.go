@@ -11,6 +11,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"github.com/scree-db/scree/executor/wasm/meter"
+	"github.com/scree-db/scree/internal/overload"
 )
 
 const (
@@ -41,7 +42,7 @@ type hostFunction func(in *instance, memory api.Memory, stack []uint64)
 // Call implements api.GoModuleFunction. Every host function is a point at which the guest can be stopped.
 func (f hostFunction) Call(ctx context.Context, m api.Module, stack []uint64) {
 	in := ctx.Value(instanceKey{}).(*instance)
-	if err := in.env.Context.Err(); err != nil {
+	if err := overload.Checkpoint(in.env.Context); err != nil {
 		in.abort(err)
 	}
 	f(in, m.Memory(), stack)

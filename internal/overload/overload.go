@@ -7,6 +7,8 @@
 // The first delay of a burst can exceed those timeouts, so every delay counts while it lasts, and for about a second afterwards.
 // Only repeated delays count for longer.
 //
+// Long computations call Checkpoint, which keeps that delay short however many they are.
+//
 // The state belongs to the process, as the Go scheduler does. Factor is 1 unless Monitor runs, so tests and simulations are
 // unaffected.
 package overload
@@ -27,8 +29,8 @@ const (
 	FactorMax = 8
 	// delayUnit is the scheduling delay that the configured timeouts tolerate.
 	delayUnit = 100 * time.Millisecond
-	// yieldDelay is the scheduling delay from which Yield takes effect, and yieldInterval the least time between two yields.
-	yieldDelay, yieldInterval = 50 * time.Millisecond, 500 * time.Microsecond
+	// yieldDelay is the scheduling delay from which Yield takes effect.
+	yieldDelay = 50 * time.Millisecond
 	// sampleInterval is the pause between measurements, and window the number of them that count.
 	sampleInterval, window = 100 * time.Millisecond, 100
 	// outliers is the number of longest delays in the window that count only while they are recent. A single pause is no overload.
@@ -44,9 +46,7 @@ var (
 	due       atomic.Int64 // when the pending sample would finish without a delay, since started; 0 if there is none
 	sustained atomic.Bool  // Sustained
 	usual     atomic.Int64 // Delay
-	yielding  atomic.Bool
 	started   = time.Now()
-	lastYield atomic.Int64 // since started
 )
 
 // Factor returns by how much timeouts are stretched: 1, 2, 4 or FactorMax.
@@ -96,7 +96,7 @@ func Monitor(ctx context.Context, log *slog.Logger) {
 		shift.Store(e.add(time.Since(begin) - pause))
 		sustained.Store(e.shift > 0)
 		usual.Store(int64(e.usual()))
-		yielding.Store(e.shift > 0 || slices.Max(e.delays[:]) > yieldDelay)
+		setYielding(e.shift > 0 || slices.Max(e.delays[:]) > yieldDelay)
 		switch {
 		case e.shift > before:
 			log.Warn("the process lacks CPU time; stretching its timeouts", "factor", 1<<e.shift)
@@ -150,16 +150,4 @@ func (e *estimator) usual() time.Duration {
 	}
 	slices.Sort(recent)
 	return max(recent[recentSamples/2], short/recentSamples)
-}
-
-// Yield lets goroutines that wait for the network run first, if the process is overloaded. Long computations call it between
-// batches. The Go scheduler has no priorities, and would otherwise let each of them run for 10 ms before a heartbeat is read.
-func Yield() {
-	if !yielding.Load() {
-		return
-	}
-	now, last := int64(time.Since(started)), lastYield.Load()
-	if now-last >= int64(yieldInterval) && lastYield.CompareAndSwap(last, now) {
-		yield.Now()
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/infoschema"
@@ -74,6 +75,7 @@ type statementContext struct {
 	cancel  context.CancelCauseFunc
 	awaited atomic.Bool
 	waits   *waits.Account
+	work    overload.Work
 }
 
 func newStatementContext(parent context.Context, account *waits.Account) *statementContext {
@@ -85,6 +87,9 @@ func newStatementContext(parent context.Context, account *waits.Account) *statem
 func (c *statementContext) Value(key any) any {
 	if _, ok := key.(waits.Key); ok && c.Err() == nil {
 		return c.waits
+	}
+	if _, ok := key.(overload.WorkKey); ok && c.Err() == nil {
+		return &c.work
 	}
 	return c.Context.Value(key)
 }
@@ -107,6 +112,7 @@ func (p *Process) Start(ctx context.Context, st Statement, limit time.Duration) 
 	if !p.ctx.reusableFor(ctx) {
 		p.ctx = newStatementContext(ctx, &p.Waits)
 	}
+	p.ctx.work.Reset()
 	cancel := p.ctx.cancel
 	p.statement, p.shape, p.blockers = st, st.Shape, blockers{}
 	p.Waits.Begin(st.Since.Sub(epoch))

@@ -56,10 +56,10 @@ type Registry struct {
 	logins  map[account.Name]int64        // the number of clients by account; never 0
 	origins map[origin]*infoschema.Logins // the connections by user and host
 	live    map[*Process]struct{}
-	events  map[uint64]infoschema.Process // the running events
-	quiet   map[uint64]struct{}           // connections whose statements are not recorded
-	lastID  uint64                        // the local part of the latest connection id
-	closing bool                          // new connections and logins are rejected
+	events  map[uint64]*eventRun // the running events
+	quiet   map[uint64]struct{}  // connections whose statements are not recorded
+	lastID  uint64               // the local part of the latest connection id
+	closing bool                 // new connections and logins are rejected
 }
 
 // Totals are the connection counters of the gateway. They are kept up to date, so that reading them visits no connection.
@@ -75,7 +75,7 @@ func NewRegistry(digests *insight.Recorder, log *slog.Logger) *Registry {
 		log: log, digests: digests,
 		clients: make(map[uint64]*Process), live: make(map[*Process]struct{}), quiet: make(map[uint64]struct{}),
 		logins: make(map[account.Name]int64), origins: make(map[origin]*infoschema.Logins),
-		events: make(map[uint64]infoschema.Process),
+		events: make(map[uint64]*eventRun),
 	}
 }
 
@@ -288,11 +288,11 @@ func (r *Registry) Load() (connected, running int) {
 	return len(r.clients), int(r.Totals.running.Load())
 }
 
-// Kill ends a connection, or only its statement. If owner is not empty, the connection must belong to that user.
+// Kill ends a connection, only its statement, or a run of an event. If owner is not empty, that must belong to this user.
 func (r *Registry) Kill(id uint64, queryOnly bool, owner string) error {
 	p := r.find(id)
 	if p == nil {
-		return NoSuchThread(id)
+		return r.killEvent(id, owner)
 	}
 	if err := CheckKillOwner(id, p.conn.User(), owner); err != nil {
 		return err

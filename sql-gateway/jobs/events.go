@@ -65,10 +65,10 @@ func startRun(ctx context.Context, g *session.Gateway, r *schema.Routine, due ti
 	if !claimed {
 		return
 	}
-	end := g.Connections.BeginEvent(g.Peers.Member.Number(), r, g.Clock.Now())
+	running, end := g.Connections.BeginEvent(ctx, g.Peers.Member.Number(), r, g.Clock.Now())
 	g.Tasks.Go(func() {
 		defer end()
-		if err := executor.Guarded(func() error { return runEvent(ctx, g, r, due) }); err != nil && ctx.Err() == nil {
+		if err := executor.Guarded(func() error { return runEvent(running, g, r, due) }); err != nil && ctx.Err() == nil {
 			g.Log.Warn("event failed", "db", r.DB, "event", r.Name, "err", err)
 		}
 	})

@@ -19,6 +19,7 @@ import (
 	"github.com/scree-db/scree/executor/wasm"
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/inline"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/exec/filetable"
 	"github.com/scree-db/scree/sql-gateway/exec/importinto"
@@ -167,10 +168,10 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 	return e
 }
 
-// errFunc returns ctx.Err. That method value is an allocation, and consecutive statements usually have the same context.
+// errFunc returns the checkpoint of expressions. It is an allocation, and consecutive statements usually have the same context.
 func (s *Session) errFunc(ctx context.Context) func() error {
 	if s.lastContext.ctx != ctx {
-		s.lastContext.ctx, s.lastContext.err = ctx, ctx.Err
+		s.lastContext.ctx, s.lastContext.err = ctx, func() error { return overload.Checkpoint(ctx) }
 	}
 	return s.lastContext.err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/tablekey"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/kv/record"
 	"github.com/scree-db/scree/sql-gateway/planner"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
@@ -119,7 +120,7 @@ func eachQueriedChunk(
 			if err != nil {
 				return err
 			}
-			return cmp.Or(env.Txn.Relieve(ctx), ctx.Err())
+			return cmp.Or(env.Txn.Relieve(ctx), overload.Checkpoint(ctx))
 		}
 		if i == len(tables)-1 {
 			err = src.each(ctx, chunk)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -62,6 +63,9 @@ const (
 
 // Run executes the program. For a function, it returns the result.
 func Run(ctx context.Context, p *program.Program, host Host, f *Frame) (_ Value, err error) {
+	if overload.Checkpoint(ctx) != nil { // calls can multiply without any loop
+		return Value{}, context.Cause(ctx)
+	}
 	r := &interpreter{Program: p, Frame: f, host: host, locals: make([]Value, len(p.Variables)), cursors: make([]Rows, p.Cursors)}
 	copy(r.locals, f.Params)
 	r.zone = host.Zone()
@@ -166,6 +170,9 @@ func (r *interpreter) executeSimple(ctx context.Context, s program.Statement) er
 }
 
 func (r *interpreter) executeList(ctx context.Context, list []program.Statement) (completion, error) {
+	if overload.Checkpoint(ctx) != nil { // each iteration of a loop passes here
+		return completion{}, context.Cause(ctx)
+	}
 	for _, s := range list {
 		if e, err := r.execute(ctx, s); e.flow != flowNext || err != nil {
 			return e, err
@@ -223,9 +230,6 @@ func (r *interpreter) executeIf(ctx context.Context, s *program.If) (completion,
 
 func (r *interpreter) loop(ctx context.Context, l *program.Loop) (completion, error) {
 	for {
-		if ctx.Err() != nil {
-			return completion{}, context.Cause(ctx)
-		}
 		if l.While != nil {
 			if holds, err := r.evaluateCondition(ctx, l.While); err != nil {
 				return r.handle(ctx, err)

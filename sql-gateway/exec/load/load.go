@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/storage/kvclient"
@@ -277,7 +278,7 @@ func (l *loader) write(ctx context.Context, rows [][]datum.Datum, keys []dml.Enc
 	case l.opts.EndBatch != nil && end:
 		return ctx.Err()
 	case l.opts.EndBatch != nil:
-		return cmp.Or(l.opts.EndBatch(), ctx.Err())
+		return cmp.Or(l.opts.EndBatch(), overload.Checkpoint(ctx))
 	}
 	if err := l.inserter.Commit(ctx); err != nil || !end {
 		return err

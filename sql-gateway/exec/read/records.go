@@ -49,8 +49,7 @@ func (r *recordRows) Next(ctx context.Context) (b column.Batch, err error) {
 	if b, r.batch = r.batch, b; b.Rows == 0 {
 		return b, io.EOF
 	}
-	overload.Yield()
-	return b, ctx.Err()
+	return b, overload.Checkpoint(ctx)
 }
 
 // ReadRecord implements exec.RecordReader.

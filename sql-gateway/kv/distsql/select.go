@@ -440,7 +440,7 @@ func (s *selector) Next(ctx context.Context) (executor.Batch, error) {
 			return executor.Batch{}, err
 		}
 	}
-	overload.Yield()
+	overload.Yield(ctx)
 	if s.req.Governor == nil {
 		return s.next(ctx)
 	}

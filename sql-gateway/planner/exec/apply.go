@@ -16,6 +16,7 @@ import (
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/executor/optimization"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -97,7 +98,7 @@ func (a *applyOp) Next(ctx context.Context) (_ executor.Batch, err error) {
 			a.pending = a.pending[1:]
 		case a.next < a.fetchedEnd:
 			a.next++
-			err = cmp.Or(a.row(out, a.input, a.input.Row(a.next-1)), ctx.Err())
+			err = cmp.Or(a.row(out, a.input, a.input.Row(a.next-1)), overload.Checkpoint(ctx))
 		case a.next < a.input.Len():
 			a.fetchedEnd, err = a.prefetch(ctx, a.input, a.next)
 		case out.len() > 0:
@@ -110,7 +111,7 @@ func (a *applyOp) Next(ctx context.Context) (_ executor.Batch, err error) {
 	if err != nil {
 		return executor.Batch{}, err
 	}
-	return out.batch(), ctx.Err()
+	return out.batch(), overload.Checkpoint(ctx)
 }
 
 // row appends what one left row gives.

@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
@@ -71,7 +72,7 @@ func (t *jsonTableOp) Next(ctx context.Context) (_ executor.Batch, err error) {
 		case t.next < t.input.Len():
 			err = t.expand()
 		case rows > 0:
-			return out.batch(), ctx.Err()
+			return out.batch(), overload.Checkpoint(ctx)
 		default:
 			t.next = 0
 			t.input, err = t.Operator.Next(ctx)
@@ -80,7 +81,7 @@ func (t *jsonTableOp) Next(ctx context.Context) (_ executor.Batch, err error) {
 	if err != nil {
 		return executor.Batch{}, err
 	}
-	return out.batch(), ctx.Err()
+	return out.batch(), overload.Checkpoint(ctx)
 }
 
 // payloadSize returns the bytes of the strings and documents in row.

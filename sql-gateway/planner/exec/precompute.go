@@ -10,6 +10,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/expr"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/planner/scalar"
 )
@@ -57,7 +58,7 @@ func (p *precomputeOp) Next(ctx context.Context) (executor.Batch, error) {
 		i, results := b.Row(k), all
 		out.padTo(i)
 		if all == nil {
-			if err := ctx.Err(); err != nil {
+			if err := overload.Checkpoint(ctx); err != nil {
 				return executor.Batch{}, err
 			}
 			results = p.try(executor.Batch{Cols: b.Cols, Rows: b.Rows, Sel: []int32{int32(i)}})

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/planner/logical"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
@@ -153,7 +155,7 @@ func (r *recursiveOp) produce(ctx context.Context) (b executor.Batch, err error)
 				b, err, r.seed = executor.Batch{}, r.seed.Close(), nil
 			}
 		case r.at == len(r.blocks):
-			err = r.nextRound()
+			err = cmp.Or(overload.Checkpoint(ctx), r.nextRound())
 		default:
 			if b, err = r.blocks[r.at].next(ctx, r.rounds); errors.Is(err, io.EOF) {
 				b, err = executor.Batch{}, nil

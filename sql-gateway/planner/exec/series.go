@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/sql-gateway/planner/physical"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -62,7 +63,7 @@ func (s *seriesOp) Next(ctx context.Context) (executor.Batch, error) {
 		}
 	}
 	rows := out.Len()
-	return executor.Batch{Cols: []arrow.Array{out.Detach()}, Rows: rows}, ctx.Err()
+	return executor.Batch{Cols: []arrow.Array{out.Detach()}, Rows: rows}, overload.Checkpoint(ctx)
 }
 
 func (s *seriesOp) hasNext() bool {
