@@ -6,6 +6,7 @@
 package connections
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"maps"
@@ -58,6 +59,7 @@ type Registry struct {
 	live    map[*Process]struct{}
 	events  map[uint64]*eventRun // the running events
 	quiet   map[uint64]struct{}  // connections whose statements are not recorded
+	extra   *Process             // the client that has the place beyond max_connections, or nil
 	lastID  uint64               // the local part of the latest connection id
 	closing bool                 // new connections and logins are rejected
 }
@@ -128,18 +130,29 @@ func (r *Registry) IsQuiet(id uint64) bool {
 // LoggedIn ends the time in which a connection may be evicted by newer ones.
 func (r *Registry) LoggedIn(id uint64) { r.pending.remove(id) }
 
-// Admit lists the process of a client that has logged in to an account, unless that exceeds a connection limit. ownLimit is the
-// account's MAX_USER_CONNECTIONS, or 0.
-func (r *Registry) Admit(p *Process, as account.Name, ownLimit int64, globals *sysvar.Globals) error {
+// Login describes the account that a client has logged in to.
+type Login struct {
+	Account account.Name
+	// Limit is its MAX_USER_CONNECTIONS, or 0.
+	Limit int64
+	// Administers is set if it has CONNECTION_ADMIN or SUPER.
+	Administers bool
+}
+
+// Admit lists the process of a client that has logged in, unless that exceeds a connection limit.
+//
+// As in MySQL, an administrator may have one connection beyond max_connections. It is also available if the limit has been lowered
+// below the number of clients, or other gateways have connected beyond it.
+func (r *Registry) Admit(p *Process, l Login, globals *sysvar.Globals) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closing {
 		return mysql.NewErr(mysql.ErrServerShutdown)
 	}
-	if err := r.checkLimits(p, as, ownLimit, globals); err != nil {
+	if err := r.takePlace(p, l, globals); err != nil {
 		return err
 	}
-	p.admittedAs = as
+	p.admittedAs = l.Account
 	r.clients[p.conn.ID()] = p
 	p.countIn(&r.Totals.running)
 	r.logins[p.admittedAs]++
@@ -209,22 +222,32 @@ func (r *Registry) LoginCounts() (list []infoschema.Logins) {
 	return list
 }
 
-// checkLimits rejects a session that would exceed max_connections or max_user_connections. The caller holds mu.
-func (r *Registry) checkLimits(p *Process, as account.Name, ownLimit int64, globals *sysvar.Globals) error {
+// takePlace rejects a session that would exceed max_connections or max_user_connections. The caller holds mu.
+func (r *Registry) takePlace(p *Process, l Login, globals *sysvar.Globals) error {
 	if IsPeer(p.conn) {
 		return nil
 	}
-	if limit := globals.Int("max_connections"); limit > 0 && int64(len(r.clients)) >= limit {
+	limit, clients := globals.Int("max_connections"), int64(len(r.clients))
+	full := limit > 0 && clients >= limit
+	if full && (!l.Administers || r.extra != nil && clients > limit) {
 		return mysql.NewErr(mysql.ErrConCount)
 	}
-	limit := globals.Int("max_user_connections")
-	if ownLimit > 0 {
-		limit = ownLimit
-	}
-	if limit > 0 && r.logins[as] >= limit {
+	if limit = cmp.Or(l.Limit, globals.Int("max_user_connections")); limit > 0 && r.logins[l.Account] >= limit {
 		return mysql.NewErr(mysql.ErrTooManyUserConnections, p.conn.User())
 	}
+	if full {
+		r.extra = p
+	}
 	return nil
+}
+
+// Demote records that the client of p is no administrator any more. It then keeps none out.
+func (r *Registry) Demote(p *Process) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.extra == p {
+		r.extra = nil
+	}
 }
 
 // Register adds the process of a new session. conn is nil for the server's own work. startTS returns the start timestamp of the
@@ -239,6 +262,7 @@ func (r *Registry) Register(p *Process, conn *wire.Conn, startTS func() uint64) 
 
 // Unregister undoes Register and Admit.
 func (r *Registry) Unregister(p *Process) {
+	r.Demote(p)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.live, p)

@@ -58,7 +58,7 @@ func (s *Session) kill(id uint64, queryOnly bool) error {
 		return err
 	}
 	owner := ""
-	if !s.access().Has(account.Super, account.ConnectionAdmin) {
+	if !s.administers() {
 		owner = s.account.User
 	}
 	if s.gw.Peers.Owns(id) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/meta/account"
 	"github.com/scree-db/scree/sql-gateway/meta/sysvar"
 	"github.com/scree-db/scree/sql-gateway/parse/dialect"
@@ -24,11 +25,11 @@ func (g *Gateway) Open(ctx context.Context, c *wire.Conn) (*Session, error) {
 		}
 	}
 	ses.quiet = ses.isPeer() || g.Connections.IsQuiet(ses.id)
-	var ownLimit int64
+	login := connections.Login{Account: ses.account, Administers: ses.administers()}
 	if a := ses.access().Account; a != nil {
-		ownLimit = a.MaxConnections
+		login.Limit = a.MaxConnections
 	}
-	if err := g.Connections.Admit(&ses.process, ses.account, ownLimit, g.Globals); err != nil {
+	if err := g.Connections.Admit(&ses.process, login, g.Globals); err != nil {
 		ses.Close()
 		return nil, err
 	}
@@ -46,11 +47,14 @@ func (g *Gateway) Open(ctx context.Context, c *wire.Conn) (*Session, error) {
 	return ses, nil
 }
 
+// administers reports whether the session may kill any connection, and is exempt from what could keep it from logging in.
+func (s *Session) administers() bool { return s.access().Has(account.Super, account.ConnectionAdmin) }
+
 // initConnect runs the statements in init_connect with the privileges of the client's account. It is skipped for administrators, so
 // that they can fix a broken value, and for other gateways and accounts with an expired password.
 func (s *Session) initConnect(ctx context.Context) error {
 	text, _ := s.gw.Globals.Get("init_connect")
-	if text == "" || s.isPeer() || s.passwordExpired || s.access().Has(account.Super, account.ConnectionAdmin) {
+	if text == "" || s.isPeer() || s.passwordExpired || s.administers() {
 		return nil
 	}
 	for rest := text; rest != ""; {

@@ -15,16 +15,45 @@ import (
 func TestConnectionLimits(t *testing.T) {
 	parallel(t)
 	c := connect(t, serverOf(t))
+	c.exec(t, "create user limited")
+	mustLogin(t, serverOf(t), "limited", "", "")
 	for name, code := range map[string]uint16{
 		"max_connections": mysql.ErrConCount, "max_user_connections": mysql.ErrTooManyUserConnections,
 	} {
 		c.exec(t, fmt.Sprintf("set global %s = 1", name))
-		db, err := sql.Open("mysql", fmt.Sprintf("root@tcp(%s)/", serverOf(t).Addr()))
+		db, err := sql.Open("mysql", fmt.Sprintf("limited@tcp(%s)/", serverOf(t).Addr()))
 		require.NoError(t, err)
 		err = db.PingContext(context.Background())
 		c.exec(t, fmt.Sprintf("set global %s = default", name))
 		requireCode(t, code, err)
 		require.NoError(t, db.Close())
+	}
+}
+
+// One administrator gets in beyond max_connections, also if that was lowered below the number of clients. No other account does.
+func TestExtraConnectionIsForAdministrators(t *testing.T) {
+	parallel(t)
+	srv := serverOf(t)
+	root := connect(t, srv)
+	for _, text := range []string{
+		"create user app, operator", "grant process on *.* to app", "grant connection_admin on *.* to operator",
+	} {
+		root.exec(t, text)
+	}
+	refused := func(user string) {
+		_, err := login(t, srv, user, "", "", "")
+		requireCode(t, mysql.ErrConCount, err)
+	}
+	mustLogin(t, srv, "app", "", "")
+	mustLogin(t, srv, "app", "", "")
+	for _, limit := range []int{3, 1} {
+		root.exec(t, fmt.Sprint("set global max_connections = ", limit))
+		refused("app")
+		id := queryString(t, mustLogin(t, srv, "operator", "", ""), "select connection_id()")
+		refused("root")
+		root.exec(t, "kill "+id)
+		require.Eventually(t, func() bool { return root.ask(t, "select count(*) from information_schema.processlist") == 3 },
+			time.Minute, time.Millisecond)
 	}
 }
 

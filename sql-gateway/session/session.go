@@ -228,7 +228,9 @@ func (s *Session) Reset(ctx context.Context) error {
 	s.dropTemporary()
 	s.releaseUserLocks()
 	s.instanceLock.Unlock()
-	s.initIdentity()
+	if s.initIdentity(); !s.administers() {
+		s.gw.Connections.Demote(&s.process)
+	}
 	s.setDefaults()
 	return errors.Join(ctx.Err(), s.gw.TableLocks.Unlock(ctx, s.id))
 }
