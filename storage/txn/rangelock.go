@@ -135,6 +135,9 @@ func (r *rangeRequest) run(ctx context.Context) error {
 	returns := limit != time.Duration(r.req.WaitTimeout)*time.Millisecond // the client wants to wait longer
 	err := r.attemptUntil(ctx, m.opts.After(limit), returns)
 	m.detected(r.reported)
+	if ctx.Err() != nil {
+		m.rangeLocks.noteCancelled(r.waiter)
+	}
 	m.rangeLocks.dequeue(r.waiter, returns && err == nil && len(r.blockers) > 0)
 	return err
 }

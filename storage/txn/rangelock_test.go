@@ -164,3 +164,33 @@ func TestRangeRequestAmongManyLocks(t *testing.T) {
 	require.Nil(t, w.checkRange(20, "k009", "k011"))
 	require.Equal(t, "k011", string(w.checkRange(20, "k011", "k012").GetLocked().GetKey()))
 }
+
+// After many requests for a range were cancelled, a new one goes ahead of all but those that have outlasted them.
+func TestRangeRetryStormServesNewestFirst(t *testing.T) {
+	now := time.Unix(1, 0)
+	table := newRangeTable(1<<20, func() time.Time { return now })
+	ask := func(txn uint64, key string) *rangeWaiter {
+		return table.enqueue(1, txn, []storage.ReadRange{{Start: []byte(key), End: []byte(key + "z"), Mode: storage.RangeExclusive}}, nil)
+	}
+	ask(1, "a")
+	now = now.Add(time.Minute)
+	var impatient []*rangeWaiter
+	for i := range uint64(stormWaiters) {
+		impatient = append(impatient, ask(100+i, "a"))
+	}
+	now = now.Add(time.Second)
+	ask(2, "a")
+	for _, w := range impatient {
+		table.noteCancelled(w)
+		table.dequeue(w, false)
+	}
+	ask(3, "a")
+	ask(4, "other")
+	now = now.Add(stormPeriod)
+	ask(5, "a")
+	var order []uint64
+	for _, w := range table.waiters {
+		order = append(order, w.txn)
+	}
+	require.Equal(t, []uint64{1, 3, 2, 4, 5}, order)
+}

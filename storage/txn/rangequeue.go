@@ -18,6 +18,19 @@ import (
 // instead by the patience of the earlier request. That is short at first, and grows whenever the request has been overtaken.
 //
 // A transaction never yields for keys that it holds already, or to a request that waits for it.
+//
+// If clients time out and retry, that order would grant ranges only to those that are about to leave, and none would commit. A
+// request therefore goes first if it conflicts with one of many that have just been cancelled. Only those that have waited twice as
+// long as these stay ahead of it.
+
+// Clients are in a retry storm while stormWaiters requests are cancelled within stormPeriod.
+const stormWaiters, stormPeriod = 8, time.Second
+
+// cancelledWait is a request whose client has left.
+type cancelledWait struct {
+	waiter *rangeWaiter
+	at     time.Time
+}
 
 // patienceMin is the first patience of a request. It is enough for the request to wake up and take its locks.
 const patienceMin = 10 * time.Millisecond
@@ -52,6 +65,7 @@ type rangeWaiter struct {
 	woken       chan struct{} // holds a token after an event that may have unblocked it
 	blockers    []blocker     // of its last attempt, or the request that it yields to
 
+	since    time.Time // when it entered the queue
 	patience time.Duration
 	// rivals are the transactions that blocked it at rivalsSince. Once others have taken their place, it has been overtaken.
 	rivals      []blocker
@@ -72,9 +86,47 @@ func (t *rangeTable) enqueue(region, txn uint64, ranges []storage.ReadRange, tag
 		}
 	}
 	w := &rangeWaiter{region: region, txn: txn, ranges: ranges, tag: tag, woken: make(chan struct{}, 1), patience: patienceMin}
-	t.waiters = append(t.waiters, w)
+	w.since = t.now()
+	t.insert(w)
 	t.waiting.Add(1)
 	return w
+}
+
+// insert gives a new request its place.
+func (t *rangeTable) insert(w *rangeWaiter) {
+	last := t.cancelled[stormWaiters-1]
+	if last.waiter == nil || w.since.Sub(last.at) >= stormPeriod || !slices.ContainsFunc(t.cancelled[:], w.retries) {
+		t.waiters = append(t.waiters, w)
+		return
+	}
+	var timeout time.Duration
+	for _, c := range t.cancelled {
+		timeout = max(timeout, c.at.Sub(c.waiter.since))
+	}
+	var patient, rest []*rangeWaiter
+	for _, other := range t.waiters {
+		if w.since.Sub(other.since) >= 2*timeout {
+			patient = append(patient, other)
+		} else {
+			rest = append(rest, other)
+		}
+	}
+	slices.SortStableFunc(patient, func(a, b *rangeWaiter) int { return a.since.Compare(b.since) })
+	t.waiters = slices.Concat(patient, []*rangeWaiter{w}, rest)
+}
+
+// retries reports whether w asks for some of the same keys as a cancelled request.
+func (w *rangeWaiter) retries(c cancelledWait) bool {
+	return c.waiter.region == w.region &&
+		slices.ContainsFunc(w.ranges, func(r storage.ReadRange) bool { return conflicts(c.waiter.ranges, r) })
+}
+
+// noteCancelled records that the client of a waiting request has left.
+func (t *rangeTable) noteCancelled(w *rangeWaiter) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	copy(t.cancelled[1:], t.cancelled[:])
+	t.cancelled[0] = cancelledWait{w, t.now()}
 }
 
 // dequeue removes a request. If its client is going to ask again, it keeps its place for comeBackDelay.

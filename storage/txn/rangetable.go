@@ -33,12 +33,13 @@ type rangeTable struct {
 	now      func() time.Time
 	bytesMax int64
 
-	mu      sync.Mutex
-	bytes   int64
-	regions map[uint64]*regionRanges
-	byTxn   map[uint64][]*rangeHolder
-	waiters []*rangeWaiter     // in the order of their arrival
-	tenures map[uint64]*tenure // by region
+	mu        sync.Mutex
+	bytes     int64
+	regions   map[uint64]*regionRanges
+	byTxn     map[uint64][]*rangeHolder
+	waiters   []*rangeWaiter              // in the order of their arrival, except in a retry storm
+	tenures   map[uint64]*tenure          // by region
+	cancelled [stormWaiters]cancelledWait // newest first
 	// released is a ring of the last transactions that have released their locks. A request that arrives late gets none.
 	released     [256]uint64
 	releasedNext int
