@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -28,6 +29,9 @@ import (
 const (
 	// greetingTimeout bounds the wait for the TLS handshake, or the first bytes, of a connection.
 	greetingTimeout = 30 * time.Second
+	// greetingsMax bounds the connections in that wait. One is closed when so many have come after it, so that silent clients
+	// cannot keep others out.
+	greetingsMax = 1024
 	// acceptRetry is the pause after a failure to accept, as for a lack of descriptors.
 	acceptRetry = 100 * time.Millisecond
 )
@@ -70,7 +74,8 @@ func (o *Options) httpServer(h http.Handler) *http.Server {
 }
 
 func (p *clientPort) accept(calls, requests *connQueue) {
-	for p.open.Err() == nil {
+	greeting := make([]atomic.Pointer[net.Conn], greetingsMax) // a ring
+	for next := 0; p.open.Err() == nil; {
 		conn, err := p.listener.Accept()
 		if err != nil {
 			if clock.Sleep(p.open, acceptRetry) == nil {
@@ -78,11 +83,17 @@ func (p *clientPort) accept(calls, requests *connQueue) {
 			}
 			continue
 		}
+		place := &greeting[next]
+		if oldest := place.Swap(&conn); oldest != nil {
+			_ = (*oldest).Close() // fails only if it is closed already
+		}
+		next = (next + 1) % greetingsMax
 		p.tasks.Go(func() {
 			// The gRPC server's Stop would wait for a connection that is still in its handshake.
 			release := context.AfterFunc(p.open, func() { _ = conn.Close() }) // fails only if it is closed already
 			time.AfterFunc(greetingTimeout+handshakeTimeout, func() { release() })
-			switch greeted, isRPC, err := p.greet(conn); {
+			greeted, isRPC, err := p.greet(conn)
+			switch place.CompareAndSwap(&conn, nil); {
 			case err != nil:
 				p.log.Debug("client has sent nothing", "client", conn.RemoteAddr(), "err", errors.Join(err, conn.Close()))
 			case isRPC:

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"sync"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/scree-db/scree/internal/feature"
 	"github.com/scree-db/scree/internal/net/pdclient"
@@ -20,6 +20,9 @@ import (
 // must have stopped by then, so a member checks that before it can lead. Once the version is stored, they refuse to start.
 //
 // Their records cannot tell a stopped process from a running one, so the member asks each. One that is cut off goes unnoticed.
+
+// questionsMax bounds the processes that are asked at a time.
+const questionsMax = 64
 
 // checkFloor fails if the cluster version is below the floor, and a process that does not support this release is running.
 func (s *Server) checkFloor(ctx context.Context) error {
@@ -41,12 +44,15 @@ func (s *Server) checkFloor(ctx context.Context) error {
 		return err
 	}
 	var running []pdclient.Blocker
-	var asking sync.WaitGroup
-	asking.Go(func() { running = s.olderDrivers(ctx) })
+	var asking errgroup.Group
+	asking.SetLimit(questionsMax)
+	asking.Go(func() error { running = s.olderDrivers(ctx); return nil })
 	for _, p := range suspects {
-		asking.Go(func() { p.running = s.isRunning(ctx, p) })
+		asking.Go(func() error { p.running = s.isRunning(ctx, p); return ctx.Err() })
 	}
-	asking.Wait()
+	if err := asking.Wait(); err != nil {
+		return err
+	}
 	running = slices.DeleteFunc(running, func(b pdclient.Blocker) bool { return b.Reason == releaseUnknown })
 	for _, p := range suspects {
 		if p.running {
