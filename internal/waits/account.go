@@ -14,13 +14,15 @@ import (
 type Account struct {
 	// Clock returns the monotonic time since any fixed instant. It must be set before the first use.
 	Clock func() time.Duration
-	// OnBlocked, if set before the first use, brackets the periods with an open span of blockedStates. It must not use the account.
+	// OnBlocked, if set before the first use, brackets the periods with an open span of blockedStates, or a request that is
+	// confirmed to be queued. It must not use the account.
 	OnBlocked func(blocked bool)
 
 	mu        sync.Mutex // guards the fields below
 	statement uint32     // counts the calls of Begin
 	open      [States]int32
 	openSet   uint16        // bit s is set if open[s] > 0
+	blocked   bool          // as OnBlocked was last told
 	charged   time.Duration // times covers the statement up to this instant
 	times     Times
 	stores    []uint64 // of the requests in flight, oldest first
@@ -45,8 +47,8 @@ func (a *Account) Begin(now time.Duration) {
 	defer a.mu.Unlock()
 	a.statement++
 	a.open, a.times, a.charged = [States]int32{}, Times{}, now
-	a.setOpen(0)
 	a.stores, a.lock, a.periodTime, a.queued = a.stores[:0], Lock{}, 0, false
+	a.setOpen(0)
 }
 
 // Times returns the statement's times so far.
@@ -83,6 +85,7 @@ func (a *Account) ConfirmQueued(seen Activity) {
 	defer a.mu.Unlock()
 	if a.period == seen.period && a.open[Store] > 0 {
 		a.queued = true
+		a.setOpen(a.openSet)
 	}
 }
 
@@ -138,15 +141,16 @@ func (s Span) Leave() {
 	if s.state == a.greatestOpen() {
 		a.charge()
 	}
-	a.setOpen(a.openSet &^ (1 << s.state))
 	a.queued = a.queued && s.state != Store
+	a.setOpen(a.openSet &^ (1 << s.state))
 }
 
 // blockedStates are those whose end depends on a client or on another statement.
 const blockedStates = 1<<Client | 1<<Admission | 1<<MetadataLock | 1<<RowLock
 
 func (a *Account) setOpen(set uint16) {
-	if blocked := set&blockedStates != 0; blocked != (a.openSet&blockedStates != 0) && a.OnBlocked != nil {
+	if blocked := set&blockedStates != 0 || a.queued; blocked != a.blocked && a.OnBlocked != nil {
+		a.blocked = blocked
 		a.OnBlocked(blocked)
 	}
 	a.openSet = set

@@ -64,7 +64,6 @@ const (
 	MemoryWaitState = "Waiting for memory"
 	SlotWaitState   = "Waiting for a slot"
 	GroupWaitState  = "Waiting for resource group"
-	RetryWaitState  = "Waiting for retry budget"
 )
 
 // statementContext is the context of a statement. If Done was never called, no goroutine needs the cancellation at the end of the
@@ -255,9 +254,6 @@ func (p *Process) SetWaitingForMemory(waits bool) { p.setWaiting(waits, MemoryWa
 
 // SetWaitingForSlot records whether the statement waits in the queue for slots.
 func (p *Process) SetWaitingForSlot(waits bool) { p.setWaiting(waits, SlotWaitState) }
-
-// SetWaitingForRetryBudget records whether the login waits for the retry budget of its account.
-func (p *Process) SetWaitingForRetryBudget(waits bool) { p.setWaiting(waits, RetryWaitState) }
 
 // SetDB records the current database.
 func (p *Process) SetDB(name string) {

@@ -16,6 +16,20 @@ type admissionState struct {
 	ticket admission.Ticket
 	// irreversible is set once the statement has had an effect that undo does not revert, such as rows sent to the client.
 	irreversible atomic.Bool
+	// mayLock is set if the transaction had locks before the statement, or the statement has asked for some.
+	mayLock atomic.Bool
+	s       *Session
+}
+
+// LockAge implements admission.Owner.
+func (a *admissionState) LockAge() admission.Age {
+	return a.s.lockAge(a.mayLock.Load() || a.s.gw.HasLocks(a.s.id))
+}
+
+func (a *admissionState) noteLocking() {
+	if a != nil {
+		a.mayLock.Store(true)
+	}
 }
 
 // beginAdmission reports whether st is the outermost query or DML statement. If so, it sets s.admission until endAdmission.
@@ -25,6 +39,8 @@ func (s *Session) beginAdmission(st *statement, m *measurement) bool {
 		if s.admission == nil && st.imports == nil {
 			m.admission.ticket.Init(s.gw.Admission, s.vars.At(sysvar.ScreeMemoryWaitTimeout).Seconds())
 			s.admission = &m.admission
+			s.admission.s, s.admission.ticket.Owner = s, s.admission
+			s.admission.mayLock.Store(s.txn.TablesInUse() > 0 || s.instanceLock.Held())
 			return true
 		}
 	}

@@ -79,7 +79,6 @@ type Gateway struct {
 	Admission *admission.Queue
 	Slots     *admission.Slots
 	Packets   *admission.Packets
-	Retries   admission.RetryBudgets
 	Governor  *resourcegroup.Governor
 	Watches   *resourcegroup.Watches
 	Quotas    connections.Quotas

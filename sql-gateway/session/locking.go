@@ -129,9 +129,8 @@ func (e *execution) InsertsOnly() bool {
 // SetWaiting implements transaction.Session: the process list shows it.
 func (e *execution) SetWaiting(waits bool) {
 	e.s.process.SetWaitingForLocks(waits)
-	if e.setBlocked(waits); waits {
-		e.s.admitted.NoteQueued()
-	}
+	e.admission.noteLocking()
+	e.setBlocked(waits)
 }
 
 // beginLocking opens the transaction of a plan that locks rows. A statement by itself holds its locks for as long as it runs.

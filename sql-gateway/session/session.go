@@ -272,7 +272,7 @@ func (s *Session) MaxPacket() int { return int(s.vars.At(sysvar.MaxAllowedPacket
 
 // Close implements wire.Session.
 func (s *Session) Close() {
-	s.admitted.Close(s.txn.TablesInUse() > 0)
+	s.admitted.Release()
 	s.txn.Rollback()
 	s.dropTemporary()
 	s.releaseUserLocks()

@@ -63,11 +63,19 @@ func (s *Session) acquireSlot(ctx context.Context) error {
 	}
 	s.process.SetWaitingForSlot(true)
 	defer s.process.SetWaitingForSlot(false)
-	return s.admitted.AcquireSlot(ctx, class)
+	return s.admitted.AcquireSlot(ctx, class, s.user())
 }
 
 // mayBlockOthers reports whether the session holds locks of any kind. Row locks come with a metadata lock.
 func (s *Session) mayBlockOthers() bool { return s.txn.TablesInUse() > 0 || s.hasLocks() }
+
+// lockAge returns the session's place among those that hold locks. Any goroutine may call it.
+func (s *Session) lockAge(holdsLocks bool) admission.Age {
+	if !holdsLocks {
+		return admission.NoLocks
+	}
+	return admission.Age(max(s.txn.StartTS(), 1))
+}
 
 // priority returns that of the running statement's resource group.
 func (s *Session) priority() priority.Priority {
@@ -103,7 +111,7 @@ func (s *Session) ReserveCommand(ctx context.Context, c wire.LargeCommand) error
 	}
 	return s.waitListed(ctx, unparsed, s.unparsedTimeLimit(head, c.Prepares), func(ctx context.Context) error {
 		return s.admitted.ReservePacket(ctx, admission.PacketRequest{
-			Bytes: c.Bytes, Arrived: c.Arrived, Inserts: inserts, HoldsLocks: s.mayBlockOthers(),
+			Bytes: c.Bytes, Inserts: inserts, Age: s.lockAge(s.mayBlockOthers()),
 			Timeout: s.vars.At(sysvar.ScreeMemoryWaitTimeout).Seconds(), Notify: s.process.SetWaitingForMemory,
 		})
 	})
@@ -138,21 +146,27 @@ func (s *Session) timeLimit() time.Duration {
 
 // EndCommand implements wire.Session.
 func (s *Session) EndCommand(abandoned bool) {
-	s.admitted.EndCommand(abandoned)
+	outcome := admission.Completed
+	if abandoned {
+		outcome = admission.Abandoned
+	} else if s.txn.TablesInUse() > 0 {
+		outcome = admission.InTransaction
+	}
+	s.admitted.EndCommand(outcome, s.user())
 	s.queuedFor = 0
 }
 
-// AdmitLogin subjects a new session to the retry budget of its account, and waits if the account is in a retry storm. Its error is
-// for the client.
+// AdmitLogin waits while the user's clients time out in the queue for slots, unless it is an administrator. Its error is for the
+// client.
 func (s *Session) AdmitLogin(ctx context.Context) error {
-	if s.isPeer() || !s.admitted.JoinBudget(&s.gw.Retries, s.account.String()) {
+	if !s.gw.Slots.DelaysLogin(s.user()) || s.administers() {
 		return nil
 	}
 	defer func() { s.queuedFor = 0 }() // the wait is no part of the first statement
 	return s.waitListed(ctx, loggingIn, 0, func(ctx context.Context) error {
-		s.process.SetWaitingForRetryBudget(true)
-		defer s.process.SetWaitingForRetryBudget(false)
-		return s.admitted.AwaitBudget(ctx)
+		s.process.SetWaitingForSlot(true)
+		defer s.process.SetWaitingForSlot(false)
+		return s.gw.Slots.AwaitLogin(ctx)
 	})
 }
 

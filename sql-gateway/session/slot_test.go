@@ -32,7 +32,7 @@ func (a *admissionTest) occupy(free int) (release func()) {
 	holders := make([]admission.Connection, a.srv.gw.Slots.Stats().Limit-free)
 	for i := range holders {
 		holders[i].Init(a.srv.gw.Slots, nil)
-		require.True(a, holders[i].TryAcquireSlot() || holders[i].AcquireSlot(a.Context(), admission.HoldsLocks) == nil)
+		require.True(a, holders[i].TryAcquireSlot() || holders[i].AcquireSlot(a.Context(), admission.HoldsLocks, "root") == nil)
 	}
 	return func() {
 		for i := range holders {

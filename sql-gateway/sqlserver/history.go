@@ -29,8 +29,8 @@ func (s *Server) startRecording() {
 	sessions := &sampler.Sampler{
 		History: g.History.Local, Connections: g.Connections, Insight: g.Insight, Client: g.Client, Catalog: g.Catalog, Peers: g.Peers,
 		Redacts: g.Redact.Load, Now: time.Now, Log: g.Log,
-		Queued: func() (slot, memory, login int) {
-			return g.Slots.Stats().Waiting, g.Packets.Stats().Waiting + g.Admission.Stats().Waiting, g.Retries.Stats().Waiting
+		Queued: func() (slot, memory int) {
+			return g.Slots.Stats().Waiting, g.Packets.Stats().Waiting + g.Admission.Stats().Waiting
 		},
 	}
 	g.Tasks.Start(sessions.Run)

@@ -28,7 +28,7 @@ const (
 // backend adapts a Server to wire.Backend. It decides which clients may log in, and opens their sessions.
 type backend struct {
 	*Server
-	relayed bool // the client uses the Unix socket, the console or Flight SQL, and has no retry budget
+	relayed bool // the client uses the Unix socket, the console or Flight SQL, and its login is never delayed
 }
 
 // Open implements wire.Backend.

@@ -25,10 +25,10 @@ var (
 	slotsDesc = prometheus.NewDesc("scree_admission_slots",
 		"Number of slots for statements that are held, and their current limit.", []string{"type"}, nil)
 	admissionDesc = prometheus.NewDesc("scree_admission_waiting_statements",
-		"Number of statements that are waiting for a slot or for the memory of their packet, and of logins waiting for a retry budget.",
+		"Number of statements that are waiting for a slot or for the memory of their packet.",
 		[]string{"resource"}, nil)
 	admissionWaitDesc = prometheus.NewDesc("scree_admission_wait_seconds_total",
-		"Time that statements have waited for a slot or for the memory of their packet, and logins for a retry budget.",
+		"Time that statements have waited for a slot or for the memory of their packet.",
 		[]string{"resource"}, nil)
 	uptimeDesc = prometheus.NewDesc("scree_gateway_start_time_seconds",
 		"Start time of the gateway in seconds since the Unix epoch.", nil, nil)
@@ -78,15 +78,13 @@ func (s *Server) Collect(ch chan<- prometheus.Metric) {
 	ch <- prometheus.MustNewConstMetric(waitedDesc, prometheus.CounterValue, queue.Waited.Seconds())
 	ch <- prometheus.MustNewConstMetric(retriesDesc, prometheus.CounterValue, float64(queue.Retries))
 	ch <- prometheus.MustNewConstMetric(timeoutsDesc, prometheus.CounterValue, float64(queue.Timeouts))
-	slots, packets, logins := s.gw.Slots.Stats(), s.gw.Packets.Stats(), s.gw.Retries.Stats()
+	slots, packets := s.gw.Slots.Stats(), s.gw.Packets.Stats()
 	gauge(slotsDesc, float64(slots.Held), "held")
 	gauge(slotsDesc, float64(slots.Limit), "limit")
 	gauge(admissionDesc, float64(slots.Waiting), "slot")
 	gauge(admissionDesc, float64(packets.Waiting), "packet")
-	gauge(admissionDesc, float64(logins.Waiting), "retry_budget")
 	ch <- prometheus.MustNewConstMetric(admissionWaitDesc, prometheus.CounterValue, slots.Waited.Seconds(), "slot")
 	ch <- prometheus.MustNewConstMetric(admissionWaitDesc, prometheus.CounterValue, packets.Waited.Seconds(), "packet")
-	ch <- prometheus.MustNewConstMetric(admissionWaitDesc, prometheus.CounterValue, logins.Waited.Seconds(), "retry_budget")
 	gauge(uptimeDesc, float64(s.gw.Started.Unix()))
 	for _, schedule := range s.jobs.BackupSchedules() {
 		failing := 0.0

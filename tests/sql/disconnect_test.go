@@ -4,16 +4,12 @@ import (
 	"context"
 	"database/sql"
 	"net"
-	"slices"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/tests/lib/sqltest"
 	"github.com/scree-db/scree/tests/lib/testcluster"
 )
@@ -50,43 +46,6 @@ func TestDisconnect(t *testing.T) {
 			requireProcess(t, c.DB, id, "")
 		})
 	}
-}
-
-// Clients that time out on a lock and reconnect wait in their logins. Other accounts do not, and the wait ends with the storm.
-func TestRetryStormDelaysLogins(t *testing.T) {
-	parallel(t)
-	c := testcluster.Start(t, testcluster.Options{})
-	holder := sqltest.Connect(t, c.DB, "CREATE TABLE t (id INT PRIMARY KEY, v INT)", "INSERT INTO t VALUES (1, 0)",
-		"CREATE USER jörg", "GRANT SELECT, UPDATE ON test.t TO jörg", "BEGIN", "UPDATE t SET v = 1 WHERE id = 1")
-	cfg, err := mysql.ParseDSN(c.DSN("test"))
-	require.NoError(t, err)
-	cfg.User = "jörg"
-	app := sqltest.Open(t, cfg.FormatDSN())
-	storm, endStorm := context.WithCancel(t.Context())
-	var clients sync.WaitGroup
-	defer clients.Wait()
-	defer endStorm()
-	for range 40 {
-		clients.Go(func() {
-			for storm.Err() == nil {
-				attempt, cancel := context.WithTimeout(storm, 400*time.Millisecond)
-				_, err := app.ExecContext(attempt, "UPDATE t SET v = 2 WHERE id = 1")
-				cancel()
-				assert.Error(t, err)
-			}
-		})
-	}
-	c.DB.SetMaxIdleConns(0) // each query logs in
-	delayed := func() []string {
-		return sqltest.Column[string](t, c.DB, "SELECT DISTINCT USER FROM information_schema.PROCESSLIST WHERE STATE = ?",
-			connections.RetryWaitState)
-	}
-	require.Eventually(t, func() bool { return slices.Equal(delayed(), []string{"jörg"}) }, time.Minute, 20*time.Millisecond)
-	endStorm()
-	clients.Wait()
-	require.Eventually(t, func() bool { return len(delayed()) == 0 }, time.Minute, 20*time.Millisecond)
-	sqltest.Exec(t, holder, "COMMIT")
-	sqltest.Exec(t, app, "UPDATE t SET v = 3 WHERE id = 1")
 }
 
 // dial opens a connection and returns what cuts it, as the death of a client's process would.

@@ -1,13 +1,14 @@
-// Package admission makes the statements of a gateway wait while it lacks the resources for them. A statement passes three queues:
+// Package admission makes the statements of a gateway wait while it lacks a resource for them. There are two kinds of queue:
 //
-//	queue    limits                                            applies to
-//	Packets  the memory of commands, and of what they become   large commands, before they are read
-//	Slots    the number of running statements                  statements that read or write rows, and commits
-//	Queue    the memory of operators                           statements that read much
+//	Slots   CPU time   for statements that read or write rows, commits, and the logins of clients that have timed out here
+//	Queue   memory     for statements that read much; Packets has further budgets for large commands
 //
-// A Connection holds what one session has of the first two, and a Ticket what one statement has of the third. If the clients of an
-// account time out in the first two or on row locks, RetryBudgets also delays their next logins.
+// A Connection holds the slot and the packet memory of one session, and a Ticket the memory of one statement.
 //
-// The queues cannot deadlock. A statement that waits for a lock, for its client or in a queue gives up its slot at once. It loses
-// its reservations of memory within a second, and whoever holds a lock is then admitted however much memory is in use.
+// Invariants, which TestMixedLoads checks:
+//   - A statement waits only for a resource that is short. One that is blocked by a lock, its client or the clock has no slot, and
+//     soon has no reservation, so that only the memory counts that it really uses.
+//   - Whoever holds a lock never waits for what its waiters have reserved.
+//
+// Work that is admitted and then runs long shares the cores at overload.Checkpoint.
 package admission

@@ -12,10 +12,10 @@ const (
 	packetExpansion = 32
 	// hugePacket is the size from which packets use the second queue.
 	hugePacket = 256 << 10
-	// packetReservationTime is how long a reservation lasts. By then the heap shows most of what the command really needs.
-	packetReservationTime = 500 * time.Millisecond
-	// packetInsertTime replaces it for an insert that is not blocked. That needs most of its memory last, in its commit.
-	packetInsertTime = 15 * time.Second
+	// packetTime is how long a reservation lasts. By then the heap shows most of what the command really needs.
+	packetTime = 500 * time.Millisecond
+	// insertTime replaces it for an insert, which needs most of its memory last, in its commit.
+	insertTime = 15 * time.Second
 )
 
 // Packets limits the memory of large commands to about that of all operators. It is safe for concurrent use.
@@ -47,7 +47,7 @@ func (m *packetMemory) Used() int64 {
 // NewPackets returns the queues of a gateway whose operators share memory. isShort is overload.IsShortOfMemory, except in tests.
 func NewPackets(cores int, memory Memory, isShort func() bool) *Packets {
 	queue := func(quarters int64) *Queue {
-		return &Queue{memory: &packetMemory{of: memory, quarters: quarters, isShort: isShort}, pauseMax: packetReservationTime}
+		return &Queue{memory: &packetMemory{of: memory, quarters: quarters, isShort: isShort}, pauseMax: packetTime, strict: true}
 	}
 	small, huge := queue(1), queue(3)
 	huge.window = &window{least: cores}
@@ -57,49 +57,41 @@ func NewPackets(cores int, memory Memory, isShort func() bool) *Packets {
 // Stats returns the current statistics.
 func (p *Packets) Stats() Stats { return p.queues[0].Stats().Plus(p.queues[1].Stats()) }
 
+// PacketRequest describes a large command.
+type PacketRequest struct {
+	// Bytes is its size, or more if it needs more memory than others of that size.
+	Bytes int
+	// Inserts is set for an INSERT or REPLACE.
+	Inserts bool
+	Age     Age
+	// Timeout and Notify are those of Ticket.Init and Ticket.Wait.
+	Timeout time.Duration
+	Notify  func(waits bool)
+}
+
 // packet is the reservation of one command.
 type packet struct {
 	Ticket
-	bytes   int   // for which it has reserved
 	charged int64 // to the queue's memory
 }
 
-// reserve waits for the memory of a packet. Only an urgent one is admitted beyond the limit; see Ticket.patient.
-func (p *Packets) reserve(ctx context.Context, bytes int, urgent bool, limit time.Duration, notify func(bool)) (*packet, error) {
+// reserve waits for the memory of a packet.
+func (p *Packets) reserve(ctx context.Context, r PacketRequest) (*packet, error) {
 	q := p.queues[0]
-	if bytes >= hugePacket {
+	if r.Bytes >= hugePacket {
 		q = p.queues[1]
 	}
-	k := &packet{bytes: bytes}
-	k.Init(q, limit)
-	k.size, k.patient = int64(bytes)*packetExpansion, !urgent
-	if err := k.Wait(ctx, notify); err != nil {
+	k := &packet{charged: int64(r.Bytes) * packetExpansion}
+	k.Init(q, r.Timeout)
+	if k.size, k.life, k.Owner = k.charged, packetTime, r.Age; r.Inserts {
+		k.life = insertTime
+	}
+	if err := k.Wait(ctx, r.Notify); err != nil {
 		k.Close()
 		return nil, err
 	}
-	k.Pause() // so that it lapses
+	q.memory.(*packetMemory).charged.Add(k.charged)
 	return k, nil
-}
-
-// covers reports whether the packet still has a reservation for so many bytes.
-func (k *packet) covers(bytes int) bool {
-	k.queue.mu.Lock()
-	defer k.queue.mu.Unlock()
-	return k.state == admitted && bytes <= k.bytes
-}
-
-// lapseAfter sets the remaining time of the reservation.
-func (k *packet) lapseAfter(d time.Duration) {
-	k.queue.mu.Lock()
-	defer k.queue.mu.Unlock()
-	k.stopPauseTimer()
-	k.paused = k.queue.pauseMax - d
-	k.startPauseTimer()
-}
-
-func (k *packet) charge() {
-	k.charged = int64(k.bytes) * packetExpansion
-	k.queue.memory.(*packetMemory).charged.Add(k.charged)
 }
 
 func (k *packet) release() {

@@ -11,34 +11,34 @@ import (
 // Three packets of this size fill the queue of a gateway.
 const largeSize = 512 << 10
 
-// command starts a client that has declared a packet of the first size, and has sent one of the second.
-func (g *gateway) command(name string, holdsLocks bool, sizes ...int) *client {
-	return g.start(name, func(ctx context.Context, c *client) (err error) {
-		for i := 0; i < len(sizes) && err == nil; i++ {
-			err = c.ReservePacket(ctx, PacketRequest{sizes[i], i > 0, i > 0 && name == "insert", holdsLocks, timeLimit, func(bool) {}})
-		}
-		return err
+// command starts a client with a large packet. It is an insert if its name says so.
+func (g *gateway) command(name string, age Age, size int) *client {
+	return g.start(name, func(ctx context.Context, c *client) error {
+		return c.ReservePacket(ctx, PacketRequest{size, name == "insert", age, timeLimit, func(bool) {}})
 	})
 }
 
-func (g *gateway) fillPackets(sizes ...int) (list []*client) {
+func (g *gateway) fillPackets(name string, age Age) (list []*client) {
 	for range 3 {
-		list = append(list, g.command("other", false, sizes...))
+		list = append(list, g.command(name, age, largeSize))
 	}
 	require.Len(g, g.admitted(), 3)
 	return list
 }
 
+// Sessions with locks go first, the oldest first, but take turns with the others. Small packets have a queue of their own.
 func TestPacketsWaitForMemory(t *testing.T) {
 	withGateway(t, func(g *gateway) {
-		holders := g.fillPackets(largeSize, largeSize)
-		g.command("huge", false, largeSize, largeSize)
-		g.command("with locks", true, largeSize, largeSize)
-		g.command("small", false, 20<<10, 20<<10)
+		holders := g.fillPackets("other", NoLocks)
+		g.command("without locks", NoLocks, largeSize)
+		g.command("young", 2, largeSize)
+		g.command("old", 1, largeSize)
+		g.command("small", NoLocks, 20<<10)
 		require.Equal(g, []string{"small"}, g.admitted())
-		holders[0].leave()
-		holders[1].leave()
-		require.Equal(g, []string{"with locks", "huge"}, g.admitted())
+		for i, want := range []string{"old", "without locks", "young"} {
+			holders[i].leave()
+			require.Equal(g, []string{want}, g.admitted())
+		}
 	})
 }
 
@@ -46,10 +46,10 @@ func TestPacketsWaitForMemory(t *testing.T) {
 func TestShortageAdmitsOnlyLockHolders(t *testing.T) {
 	withGateway(t, func(g *gateway) {
 		g.short.Store(true)
-		g.fillPackets(largeSize, largeSize)
-		g.command("without locks", false, largeSize, largeSize)
-		g.command("with locks", true, largeSize, largeSize)
-		time.Sleep(10 * packetReservationTime)
+		g.fillPackets("other", NoLocks)
+		g.command("without locks", NoLocks, largeSize)
+		g.command("with locks", 1, largeSize)
+		time.Sleep(10 * packetTime)
 		require.Equal(g, []string{"with locks"}, g.admitted())
 		g.short.Store(false)
 		time.Sleep(recheckInterval)
@@ -57,41 +57,35 @@ func TestShortageAdmitsOnlyLockHolders(t *testing.T) {
 	})
 }
 
+// While memory is ample, a blocked insert keeps its reservation only for its share of packetTime.
 func TestInsertKeepsItsReservationUnlessBlocked(t *testing.T) {
 	withGateway(t, func(g *gateway) {
-		var inserts []*client
-		for range 3 {
-			inserts = append(inserts, g.command("insert", false, largeSize, largeSize))
-		}
-		require.Len(g, g.admitted(), 3)
-		g.command("first", false, largeSize, largeSize)
-		g.command("second", false, 3*largeSize, 3*largeSize)
-		time.Sleep(2 * packetReservationTime)
+		inserts := g.fillPackets("insert", NoLocks)
+		g.command("first", NoLocks, largeSize)
+		g.command("second", NoLocks, 3*largeSize)
+		time.Sleep(2 * packetTime)
 		require.Empty(g, g.admitted())
 		inserts[0].SetBlocked(true)
-		time.Sleep(packetReservationTime)
+		time.Sleep(packetTime/3 + recheckInterval)
 		require.Equal(g, []string{"first"}, g.admitted())
-		time.Sleep(packetInsertTime - 3*packetReservationTime)
+		time.Sleep(insertTime - 3*packetTime)
+		require.Empty(g, g.admitted())
+		time.Sleep(packetTime)
 		require.Equal(g, []string{"second"}, g.admitted())
 	})
 }
 
-func TestSlowSendersBlockNobody(t *testing.T) {
+// A transaction takes the place of a blocked one at once only if that is younger, and never the place of one that runs.
+func TestHolderPassesOnlyYoungerBlockedStatements(t *testing.T) {
 	withGateway(t, func(g *gateway) {
-		g.fillPackets(largeSize)
-		g.command("next", false, largeSize, largeSize)
+		inserts := g.fillPackets("insert", 2)
+		g.command("older", 1, largeSize)
+		g.command("younger", 3, largeSize)
 		require.Empty(g, g.admitted())
-		time.Sleep(packetReservationTime)
-		require.Equal(g, []string{"next"}, g.admitted())
-	})
-}
-
-func TestPacketThatHasGrownWaitsAgain(t *testing.T) {
-	withGateway(t, func(g *gateway) {
-		other := g.command("other", false, largeSize, largeSize)
-		g.command("grown", false, largeSize, 100*largeSize)
-		require.Equal(g, []string{"other"}, g.admitted())
-		other.leave()
-		require.Equal(g, []string{"grown"}, g.admitted())
+		inserts[0].SetBlocked(true)
+		inserts[1].SetBlocked(true)
+		require.Equal(g, []string{"older"}, g.admitted())
+		time.Sleep(packetTime/3 + recheckInterval)
+		require.Equal(g, []string{"younger"}, g.admitted())
 	})
 }

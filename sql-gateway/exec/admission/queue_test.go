@@ -38,7 +38,6 @@ func run(t *testing.T, test func(*fixture)) {
 		f.memory.limit.Store(testLimit)
 		f.queue = NewQueue(&f.memory)
 		t.Cleanup(func() { // after those of the statements
-			require.Zero(t, f.queue.reserved)
 			require.Zero(t, f.queue.unreserved)
 			f.requireCounts(0, 0)
 		})
@@ -230,13 +229,14 @@ func TestNoLimit(t *testing.T) {
 func TestPausesEndReservation(t *testing.T) {
 	run(t, func(f *fixture) {
 		slow, next := f.fill()[0], f.arrive()
+		f.memory.used.Store(testLimit / 2)
 		for range 4 {
 			f.requireCounts(slots, 1)
 			time.Sleep(2 * pauseMax) // it computes
 			slow.Pause()
 			slow.Pause()
 			slow.Resume()
-			time.Sleep(pauseMax / 4)
+			time.Sleep(pauseMax/4 + recheckInterval)
 			synctest.Wait()
 			slow.Resume()
 		}

@@ -28,21 +28,26 @@ const (
 //
 // The limit rises while statements wait and the scheduling delay is short, and falls when that is long, as in CockroachDB. A slot
 // counts for its own generation and the next. So a long statement, or one that hangs, stops counting and blocks no others. Queue
-// and the executor's scheduler govern such statements.
+// and overload.Checkpoint govern such statements.
 //
-// Invariant: one goroutine adjusts the limit for as long as statements wait or the limit is above its minimum.
+// A client that times out here needs a new connection for its retry, and those logins can take all CPU time. In a retry storm,
+// the logins of such users therefore go last: they get the time in which no statement waits.
+//
+// Invariant: one goroutine adjusts the limit for as long as anyone waits or the limit is above its minimum.
 type Slots struct {
 	measure     func(pause time.Duration) overload.Sample
 	least, most int64
 
 	limit   atomic.Int64 // written under mu
-	waiting atomic.Int64 // the length of list; written under mu
+	waiting atomic.Int64 // the statements in list; written under mu
 	held    slotCounts
 
 	mu        sync.Mutex // guards the fields below
 	list      waitList
 	adjusting bool
-	progress  float64 // of the current generation, which ends at 1
+	lastShort time.Time // the last measurement without CPU time to spare
+	logins    int       // that the last measurement has allowed
+	progress  float64   // of the current generation, which ends at 1
 	waited    time.Duration
 }
 
@@ -64,7 +69,8 @@ func NewSlots(cores int, measure func(pause time.Duration) overload.Sample) *Slo
 func (q *Slots) Stats() SlotStats {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return SlotStats{Waiting: int(q.waiting.Load()), Held: int(q.held.count()), Limit: int(q.limit.Load()), Waited: q.waited}
+	waiting := int(q.waiting.Load()) + len(q.list.lines[login])
+	return SlotStats{Waiting: waiting, Held: int(q.held.count()), Limit: int(q.limit.Load()), Waited: q.waited}
 }
 
 func (q *Slots) tryAcquire() (_ generation, ok bool) {
@@ -74,26 +80,41 @@ func (q *Slots) tryAcquire() (_ generation, ok bool) {
 	return q.held.addBelow(q.limit.Load())
 }
 
+// DelaysLogin reports whether a new connection of user should call AwaitLogin.
+func (q *Slots) DelaysLogin(user string) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.list.storms(user, time.Now())
+}
+
+// AwaitLogin returns when a login may go on. It fails with the cause of ctx.
+func (q *Slots) AwaitLogin(ctx context.Context) error {
+	_, err := q.acquire(ctx, login, "")
+	return err
+}
+
 // acquire waits for a slot. It fails with the cause of ctx.
-func (q *Slots) acquire(ctx context.Context, class Class) (generation, error) {
+func (q *Slots) acquire(ctx context.Context, class Class, user string) (generation, error) {
 	defer waits.Enter(ctx, waits.Admission).Leave()
-	w := q.enqueue(class)
+	w := q.enqueue(class, user)
 	select {
 	case <-w.granted:
 		return w.generation, nil
 	case <-ctx.Done():
 	}
-	if !q.abandon(w) {
+	if !q.abandon(w) && class != login {
 		q.release(w.generation)
 	}
 	return 0, context.Cause(ctx)
 }
 
-func (q *Slots) enqueue(class Class) *waiter {
+func (q *Slots) enqueue(class Class, user string) *waiter {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	w := q.list.add(class, time.Now())
-	q.waiting.Add(1)
+	w := q.list.add(class, user, time.Now())
+	if class != login {
+		q.waiting.Add(1)
+	}
 	if q.dispatch(); !q.adjusting {
 		q.adjusting = true
 		go q.keepAdjusting()
@@ -112,8 +133,17 @@ func (q *Slots) abandon(w *waiter) bool {
 	return removed
 }
 
+// noteDeparture records that a client has disconnected from work that began with a wait for a slot.
+func (q *Slots) noteDeparture(user string, since time.Time) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.list.noteDeparture(user, since, time.Now())
+}
+
 func (q *Slots) endWait(w *waiter, now time.Time) {
-	q.waiting.Add(-1)
+	if w.class != login {
+		q.waiting.Add(-1)
+	}
 	q.waited += now.Sub(w.since)
 }
 
@@ -167,14 +197,37 @@ func (q *Slots) adjust(s overload.Sample) (pause time.Duration) {
 		q.progress = 0
 		q.held.advance()
 	}
-	switch q.dispatch(); {
-	case q.waiting.Load() > 0:
+	q.dispatch()
+	switch q.admitLogins(s.Delay > delayTarget || q.waiting.Load() > 0); {
+	case q.waiting.Load() > 0, len(q.list.lines[login]) > 0:
 		return busyInterval
 	case limit > q.least:
 		return calmInterval
 	}
 	q.adjusting = false
 	return 0
+}
+
+// admitLogins lets one login go on in each starvationMax. Once CPU time has been left over for that long, it lets one more go on
+// with each measurement than with the last.
+func (q *Slots) admitLogins(short bool) {
+	now := time.Now()
+	if short {
+		q.lastShort = now
+	}
+	if q.logins++; now.Sub(q.lastShort) < starvationMax || len(q.list.lines[login]) == 0 {
+		q.logins = 0
+	}
+	n := q.logins
+	if now.Sub(q.list.served[login]) > starvationMax {
+		n++
+	}
+	for range min(n, len(q.list.lines[login])) {
+		w := q.list.removeAt(login, 0)
+		q.list.served[login] = now
+		q.endWait(w, now)
+		close(w.granted)
+	}
 }
 
 // generation numbers the periods in which slots are granted. It would take days to wrap around under overload.

@@ -47,7 +47,8 @@ func withGateway(t *testing.T, test func(*gateway)) {
 			require.Equal(t, SlotStats{Limit: slotsPerCoreMin, Waited: g.slots.Stats().Waited}, g.slots.Stats())
 			require.False(t, g.slots.adjusting)
 			for _, q := range g.packets.queues {
-				require.Zero(t, q.reserved+q.memory.(*packetMemory).charged.Load())
+				require.Empty(t, q.admitted)
+				require.Zero(t, q.memory.(*packetMemory).charged.Load())
 			}
 		})
 		test(g)
@@ -64,7 +65,7 @@ func (g *gateway) start(name string, wait func(context.Context, *client) error) 
 	ctx, cancel := context.WithCancel(g.Context())
 	c, done := new(client), make(chan struct{})
 	c.Init(g.slots, g.packets)
-	c.leave = func() { cancel(); <-done; c.Close(false); synctest.Wait() }
+	c.leave = func() { cancel(); <-done; c.Release(); synctest.Wait() }
 	g.Cleanup(c.leave)
 	go func() {
 		defer close(done)
@@ -81,7 +82,7 @@ func (g *gateway) statement(name string, class Class) *client {
 		if c.TryAcquireSlot() {
 			return nil
 		}
-		return c.AcquireSlot(ctx, class)
+		return c.AcquireSlot(ctx, class, name)
 	})
 }
 
@@ -210,6 +211,48 @@ func TestRetryStormServesNewestFirst(t *testing.T) {
 	})
 }
 
+// The logins of a user whose clients leave the queue get the time in which no statement waits, and ten turns a second.
+func TestRetryStormDelaysLogins(t *testing.T) {
+	withGateway(t, func(g *gateway) {
+		holders := g.fillSlots()
+		for _, c := range g.statements(stormWaiters, medium) {
+			require.False(g, g.slots.DelaysLogin("other"))
+			c.leave()
+		}
+		require.True(g, g.slots.DelaysLogin("other"))
+		require.False(g, g.slots.DelaysLogin("bystander"))
+		const logins = 1000
+		for range logins {
+			g.start("login", func(ctx context.Context, _ *client) error { return g.slots.AwaitLogin(ctx) })
+		}
+		time.Sleep(time.Second)
+		early := len(g.admitted())
+		require.InDelta(g, 10, early, 1)
+		require.Equal(g, logins-early, g.slots.Stats().Waiting)
+		g.idle.Store(true)
+		time.Sleep(2*starvationMax + calmInterval)
+		require.Len(g, g.admitted(), logins-early)
+		require.Equal(g, len(holders), g.slots.Stats().Held, "a login takes no slot")
+	})
+}
+
+// Clients that disconnect are a retry storm only if their transactions have waited for a slot.
+func TestTimeoutsOnLocksAreNoRetryStorm(t *testing.T) {
+	withGateway(t, func(g *gateway) {
+		holders, queued := g.fillSlots(), g.statements(stormWaiters, medium)
+		for _, c := range holders {
+			c.EndCommand(Abandoned, "app")
+		}
+		require.Len(g, g.admitted(), stormWaiters)
+		for _, c := range queued {
+			require.False(g, g.slots.DelaysLogin("app"))
+			c.EndCommand(InTransaction, "app")
+			c.EndCommand(Abandoned, "app")
+		}
+		require.True(g, g.slots.DelaysLogin("app"))
+	})
+}
+
 // No slot is lost or counted twice, whenever statements block, give up or outlast their generation.
 func TestSlotsAreConserved(t *testing.T) {
 	withGateway(t, func(g *gateway) {
@@ -222,14 +265,14 @@ func TestSlotsAreConserved(t *testing.T) {
 				c.Init(g.slots, g.packets)
 				for range 50 {
 					ctx, cancel := context.WithTimeout(g.Context(), pause())
-					if c.TryAcquireSlot() || c.AcquireSlot(ctx, Class(rng.IntN(int(classes)))) == nil {
+					if c.TryAcquireSlot() || c.AcquireSlot(ctx, Class(rng.IntN(int(login))), "app") == nil {
 						for _, blocked := range []bool{true, false} {
 							time.Sleep(pause())
 							c.SetBlocked(blocked)
 						}
 					}
 					cancel()
-					c.EndCommand(false)
+					c.Release()
 				}
 			})
 		}

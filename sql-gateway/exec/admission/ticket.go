@@ -2,11 +2,11 @@ package admission
 
 import (
 	"context"
+	"math"
 	"sync/atomic"
 	"time"
 
 	"github.com/scree-db/scree/codec/value"
-	"github.com/scree-db/scree/internal/overload"
 	"github.com/scree-db/scree/internal/waits"
 )
 
@@ -31,9 +31,27 @@ const (
 	backoffMax = 10 * time.Second
 )
 
+// Age orders the sessions that hold locks. The smaller one is older, and 0 is not used.
+type Age uint64
+
+// NoLocks is the Age of a session that no other can be waiting for.
+const NoLocks Age = math.MaxUint64
+
+// Owner is the session of a Ticket.
+type Owner interface {
+	// LockAge is called when the ticket begins to wait, by any goroutine of its statement.
+	LockAge() Age
+}
+
+// LockAge makes an Age the Owner that always has it.
+func (a Age) LockAge() Age { return a }
+
 // Ticket is one statement's place in a Queue. It must not be copied after Init. Wait, Pause and Resume are safe for concurrent use.
 // A statement that never calls Wait, NoteLarge or Retry does not touch the queue.
 type Ticket struct {
+	// Owner may be set before the first wait. Without one, the statement holds no locks.
+	Owner Owner
+
 	queue   *Queue
 	limit   time.Duration
 	used    atomic.Bool  // it has touched the queue
@@ -41,33 +59,24 @@ type Ticket struct {
 
 	state    state
 	arrival  uint64
+	age      Age
 	size     int64         // of the reservation that it has or wants; 0: the default
 	patience time.Duration // the rest of limit
-	since    time.Time     // the start of the current wait
+	since    time.Time     // the start of the current wait or reservation
 	decided  chan struct{} // closed at the end of the current wait
 	backoff  time.Duration
-	// patient is set if no other statement can be waiting for this one. It may then wait for the memory of paused statements.
-	patient bool
+	life     time.Duration // of its reservation; 0: unlimited
 
 	unreserved bool   // it counts in Queue.unreserved
 	changes    uint64 // Queue.changes at its admission
 	usedBefore int64  // the memory in use at its admission, which others may release between a refusal and Retry
 
 	paused      time.Duration // the sum of the pauses that have ended
-	pausedSince time.Time
-	pauseTimer  *time.Timer // runs while it is admitted and pauses
+	pausedSince time.Time     // zero unless it is admitted and pauses
 }
 
 // Init prepares t for a statement that waits for at most limit, in all.
 func (t *Ticket) Init(q *Queue, limit time.Duration) { t.queue, t.limit, t.patience = q, limit, limit }
-
-// position orders the tickets that wait.
-func (t *Ticket) position() uint64 {
-	if t.patient {
-		return t.arrival | 1<<63
-	}
-	return t.arrival
-}
 
 // Wait returns when the statement may use much memory, and at once in later calls. If it must wait, it calls notify before and
 // after. It fails with the cause of ctx, or with MySQL error 8175 at the time limit.
@@ -167,7 +176,7 @@ func (t *Ticket) requeue(ctx context.Context, r Refusal, notify func(waits bool)
 	// Half as many statements fit beside the new reservation. That also relieves a store, whose memory is unknown here.
 	size := 2 * max(t.size, r.Peak)
 	if t.state == admitted {
-		size = max(size, 2*limit/int64(q.stats.Admitted))
+		size = max(size, 2*limit/int64(len(q.admitted)))
 	}
 	q.withdraw(t, outside)
 	t.size = min(size, limit)
@@ -219,34 +228,19 @@ func (t *Ticket) addPauses(n int32) {
 	}
 	t.queue.mu.Lock()
 	defer t.queue.mu.Unlock()
-	if t.pausing.Load() == 0 {
-		t.stopPauseTimer()
+	if t.state == admitted {
+		t.notePause()
+		t.queue.dispatch()
 	}
-	t.startPauseTimer()
 }
 
-// startPauseTimer makes the reservation lapse if the statement pauses now and does not resume in time.
-func (t *Ticket) startPauseTimer() {
-	if t.state != admitted || t.pauseTimer != nil || t.pausing.Load() == 0 {
-		return
-	}
-	t.pausedSince = time.Now()
-	t.pauseTimer = time.AfterFunc(overload.Stretch(t.queue.pauseMax)-t.paused, func() {
-		q := t.queue
-		q.mu.Lock()
-		defer q.mu.Unlock()
-		if t.pauseTimer != nil && t.paused+time.Since(t.pausedSince) >= q.pauseMax { // else it has resumed meanwhile
-			q.withdraw(t, lapsed)
-			q.dispatch()
-		}
-	})
-}
-
-func (t *Ticket) stopPauseTimer() {
-	if t.pauseTimer != nil {
-		t.pauseTimer.Stop()
-		t.pauseTimer = nil
-		t.paused += time.Since(t.pausedSince)
+// notePause brings paused and pausedSince up to date.
+func (t *Ticket) notePause() {
+	switch pauses := t.pausing.Load() > 0; {
+	case pauses && t.pausedSince.IsZero():
+		t.pausedSince = time.Now()
+	case !pauses && !t.pausedSince.IsZero():
+		t.paused, t.pausedSince = t.paused+time.Since(t.pausedSince), time.Time{}
 	}
 }
 

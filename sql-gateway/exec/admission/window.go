@@ -14,7 +14,7 @@ const windowTime = time.Second
 //
 // The queue's mutex guards it. A nil window admits everything.
 type window struct {
-	least int // reservations that are always admitted; at least 1, so that the end of one follows each refusal
+	least int // reservations that are always admitted; at least 1
 
 	ended float64 // the sizes of the reservations that have ended, decaying exponentially
 	at    time.Time

@@ -13,7 +13,7 @@ import (
 
 // runInserts has 100 clients send huge inserts for ten seconds, to a gateway with two cores and memory for all. It returns how many
 // they have completed, and the most that ran at a time in the second half.
-func runInserts(t *testing.T, holdLocks bool, write func()) (completed, running int) {
+func runInserts(t *testing.T, age Age, write func()) (completed, running int) {
 	memory := new(testMemory)
 	memory.limit.Store(64 << 30)
 	packets := NewPackets(2, memory, func() bool { return false })
@@ -24,14 +24,12 @@ func runInserts(t *testing.T, holdLocks bool, write func()) (completed, running 
 		clients.Go(func() {
 			var c Connection
 			c.Init(nil, packets)
-			defer c.Close(false)
-			request := PacketRequest{Bytes: 1 << 20, HoldsLocks: holdLocks, Timeout: time.Hour, Notify: func(bool) {}}
-			arrived := request
-			arrived.Arrived, arrived.Inserts = true, true
-			for ctx.Err() == nil && c.ReservePacket(ctx, request) == nil && c.ReservePacket(ctx, arrived) == nil {
+			defer c.Release()
+			request := PacketRequest{Bytes: 1 << 20, Inserts: true, Age: age, Timeout: time.Hour, Notify: func(bool) {}}
+			for ctx.Err() == nil && c.ReservePacket(ctx, request) == nil {
 				write()
 				done.Add(1)
-				c.EndCommand(false)
+				c.Release()
 			}
 		})
 	}
@@ -61,7 +59,7 @@ func serialStore(each time.Duration) (write func()) {
 func TestWindowFollowsTheStore(t *testing.T) {
 	for _, perSecond := range []int{1, 5, 20} {
 		synctest.Test(t, func(t *testing.T) {
-			completed, running := runInserts(t, false, serialStore(time.Second/time.Duration(perSecond)))
+			completed, running := runInserts(t, NoLocks, serialStore(time.Second/time.Duration(perSecond)))
 			require.Equal(t, 10*perSecond, completed)
 			require.InDelta(t, max(perSecond, 2), running, 1)
 		})
@@ -71,14 +69,14 @@ func TestWindowFollowsTheStore(t *testing.T) {
 // Inserts that only wait for distant stores do not hold up each other.
 func TestWindowOpensForShortInserts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, running := runInserts(t, false, func() { time.Sleep(300 * time.Millisecond) })
+		_, running := runInserts(t, NoLocks, func() { time.Sleep(300 * time.Millisecond) })
 		require.Equal(t, 100, running)
 	})
 }
 
 func TestWindowAdmitsLockHolders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, running := runInserts(t, true, func() { time.Sleep(3 * time.Second) })
+		_, running := runInserts(t, 1, func() { time.Sleep(3 * time.Second) })
 		require.Equal(t, 100, running)
 	})
 }

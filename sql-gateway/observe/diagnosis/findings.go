@@ -100,7 +100,7 @@ var waitCauses = [waits.States]string{
 	waits.Commit:       "for commits, which depend on the disks, network and CPU time of the replicas",
 	waits.Timestamp:    "for the placement driver",
 	waits.Backoff:      "before retries, because of an unreachable or busy store, a region without a leader, or a write conflict",
-	waits.Admission:    "for a slot of an overloaded gateway, memory, a retry budget, or the rate limit of a resource group",
+	waits.Admission:    "for a slot of an overloaded gateway, memory, or the rate limit of a resource group",
 	waits.MetadataLock: "for metadata locks or user-level locks",
 	waits.RowLock:      "for row locks",
 }

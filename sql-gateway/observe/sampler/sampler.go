@@ -32,8 +32,8 @@ type Sampler struct {
 	Client      *kvclient.Client
 	Catalog     *catalog.Catalog
 	Peers       *peers.Cluster
-	// Queued returns the numbers of statements that wait for a slot and for memory, and of logins that wait for a retry budget.
-	Queued func() (slot, memory, login int)
+	// Queued returns the numbers of statements that wait for a slot and for memory.
+	Queued func() (slot, memory int)
 	// Redacts reports whether the keys of rows must not be recorded.
 	Redacts func() bool
 	Now     func() time.Time
@@ -49,7 +49,7 @@ type Sampler struct {
 	// longestBefore is its previous value. A statement may have ended without another sample.
 	longestBefore time.Duration
 
-	slotQueue, memoryQueue, loginQueue queueWatch
+	slotQueue, memoryQueue queueWatch
 }
 
 // Run samples until ctx ends. Each sample stands for the time since the previous one.
@@ -102,10 +102,9 @@ func (s *Sampler) measure(now time.Time) {
 	h.Metric(history.ErrorRate, float64(done.Errors)/seconds)
 	h.Metric(history.Connections, float64(connected))
 	h.Metric(history.Running, float64(running))
-	slot, memory, login := s.Queued()
+	slot, memory := s.Queued()
 	s.slotQueue.observe(h, now, slot, "statements for a slot: it has more work than its CPUs or the stores can do")
 	s.memoryQueue.observe(h, now, memory, "statements for memory")
-	s.loginQueue.observe(h, now, login, "logins for a retry budget: the clients of an account time out and reconnect")
 	longest := max(s.longest, done.Quantile(1)/2) // the lower bound of the last bucket
 	quantile := func(q float64) float64 {         // the buckets are wider than the sampling interval
 		return min(done.Quantile(q), max(longest, s.longestBefore)+interval).Seconds()
