@@ -196,8 +196,9 @@ type Observer interface {
 	OnLeader(region *metapb.Region, term uint64)
 	// HandOver is called before the leader of a region transfers its leadership to another peer, or proposes a split or a merge, which
 	// waits for the return: until then reads and writes are served here. resume is called once the change has been made or has
-	// failed, unless the store stops. Both may wait, and Stop waits for calls under way.
-	HandOver(regionID, term uint64) (resume func())
+	// failed, even after an error, unless the store stops. Until then, another HandOver of the region waits. Stop waits for calls
+	// of both. After an error no merge begins; any other change goes on, and may lose locks.
+	HandOver(regionID, term uint64) (resume func(), err error)
 	// OnSuccession is called when a leadership begins on this store, before anything is read or written in it. It must not wait.
 	OnSuccession(s storage.Succession)
 	// OnSplit is called when a split is applied here, whether this store leads or not, before anything is read or written
@@ -290,7 +291,7 @@ func (noPlacement) AskBatchSplit(context.Context, *metapb.Region, int) ([]*pdpb.
 }
 func (noPlacement) ReportSplit(context.Context, []*metapb.Region) {}
 func (noObserver) OnLeader(*metapb.Region, uint64)                {}
-func (noObserver) HandOver(_, _ uint64) func()                    { return func() {} }
+func (noObserver) HandOver(_, _ uint64) (func(), error)           { return func() {}, nil }
 func (noObserver) OnSuccession(storage.Succession)                {}
 func (noObserver) OnSplit(Split)                                  {}
 func (noObserver) OnMerge(_, _ *metapb.Region)                    {}

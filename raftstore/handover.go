@@ -158,6 +158,13 @@ func (wr *writer) WithdrawHandover(ctx context.Context, at storage.Region) error
 	return wr.router.propose(ctx, p, handoverProposal(of, handoverWithdrawal))
 }
 
+// warnOfLoss logs that a change goes on after Observer.HandOver has failed. It does nothing if failure is nil.
+func (p *peer) warnOfLoss(change string, failure error) {
+	if failure != nil {
+		p.store.log.Warn("locks may be lost in a "+change, "region", p.regionID, "err", failure)
+	}
+}
+
 // leadership returns the one in which the last entry was applied.
 func (a *applier) leadership() leadershipID {
 	return leadershipID{a.at.term, a.current.RegionEpoch.Version}

@@ -37,6 +37,9 @@ import (
 //   - The source's log stays until the batch is durable, and then gives way to a tombstone: see burial.go.
 //
 // If the driver fails, the source's next leader goes on (merger.resumeMerges): to commit again does no harm.
+//
+// Each driver has both regions hand over before it proposes CommitMerge or FenceMerge, and resumes them only afterwards. That keeps
+// transfers, splits and other merges of the two waiting. A merge does not begin unless both handovers have succeeded.
 
 // merger drives region merges and holds the state that the source and the target of a merge share across apply loops. It is
 // safe for concurrent use.
@@ -85,12 +88,26 @@ func (mg *merger) MergeRegion(ctx context.Context, at storage.Region, target *me
 	}
 	term := p.role.Load().term
 	mg.observer.OnLeader(source, term) // it may not have been told yet, and what it does then is to hold for the target, too
-	defer mg.sup.goRun(mg.observer.HandOver(source.Id, term))
-	defer mg.sup.goRun(mg.observer.HandOver(target.Id, t.role.Load().term))
+	resume, err := mg.handOver(p, term, t)
+	defer resume()
+	if err != nil {
+		return fmt.Errorf("%w: %w", errNotMergeable, err)
+	}
 	if err := mg.prepareMerge(ctx, p, source.RegionEpoch, term, t, target); err != nil {
 		return err
 	}
-	return mg.finishMerge(ctx, p)
+	return mg.finishMerge(ctx, p, true)
+}
+
+// handOver has the source p, which is led in term, and its target hand over. The caller drives p and holds the barrier of t, so no
+// merge in the other direction waits for the same two. It calls resume even after an error.
+func (mg *merger) handOver(p *peer, term uint64, t *peer) (resume func(), err error) {
+	resumeSource, sourceErr := mg.observer.HandOver(p.regionID, term)
+	resumeTarget, targetErr := mg.observer.HandOver(t.regionID, t.role.Load().term)
+	return func() {
+		mg.sup.goRun(resumeTarget)
+		mg.sup.goRun(resumeSource)
+	}, errors.Join(sourceErr, targetErr)
 }
 
 func (mg *merger) prepareMerge(
@@ -147,9 +164,9 @@ func joined(source, target *metapb.Region) *metapb.Region {
 }
 
 // finishMerge commits the merge that a region led here is prepared for, or takes it back. An error says that neither was done, or
-// why the latter was.
-func (mg *merger) finishMerge(ctx context.Context, p *peer) error {
-	var reason error
+// why the latter was. handedOver says that the caller has called handOver.
+func (mg *merger) finishMerge(ctx context.Context, p *peer, handedOver bool) error {
+	var reason, failure error
 	for {
 		m := p.merge.prepared.Load()
 		if m == nil || mg.router.regions.get(p.regionID) != p {
@@ -166,7 +183,21 @@ func (mg *merger) finishMerge(ctx context.Context, p *peer) error {
 			mg.passOn(p, t)
 			return fmt.Errorf("%w: region %d is not led here", storage.ErrUndetermined, m.Target.Id)
 		}
-		err = mg.commitMerge(ctx, p, t, m)
+		if !handedOver {
+			release, ok := t.merge.holdBarrier()
+			if !ok {
+				return errTargetBusy(t)
+			}
+			defer release()
+			var resume func()
+			resume, failure = mg.handOver(p, p.role.Load().term, t)
+			defer resume()
+			handedOver = true
+			continue // the handovers may have waited for a change of either region
+		}
+		if err = mg.commitMerge(ctx, p, t, m); err == nil {
+			p.warnOfLoss("merge", failure) // the source refuses all requests until the merge has ended
+		}
 		if err == nil || errors.Is(err, storage.ErrUndetermined) || ctx.Err() != nil || !p.role.Load().isLeader {
 			return err
 		}
@@ -175,6 +206,10 @@ func (mg *merger) finishMerge(ctx context.Context, p *peer) error {
 			return errors.Join(reason, err)
 		}
 	}
+}
+
+func errTargetBusy(t *peer) error {
+	return fmt.Errorf("%w: region %d is busy with another merge", storage.ErrUndetermined, t.regionID)
 }
 
 // targetState is what a store can tell of the target of a merge that one of its regions is prepared for.
@@ -248,7 +283,7 @@ func (mg *merger) passOn(p, target *peer) {
 func (mg *merger) commitMerge(ctx context.Context, p, t *peer, m *raft_serverpb.MergeState) error {
 	release, ok := t.merge.holdBarrier()
 	if !ok {
-		return fmt.Errorf("%w: region %d is busy with another merge", storage.ErrUndetermined, m.Target.Id)
+		return errTargetBusy(t)
 	}
 	defer release()
 	term := t.role.Load().term
@@ -297,7 +332,7 @@ func (mg *merger) resumeMerges(peers []*peer) {
 		}
 		mg.sup.goRun(func() {
 			defer p.merge.endDriving()
-			if err := mg.finishMerge(mg.sup.ctx, p); err != nil && mg.sup.ctx.Err() == nil {
+			if err := mg.finishMerge(mg.sup.ctx, p, false); err != nil && mg.sup.ctx.Err() == nil {
 				mg.log.Info("merge interrupted", "region", p.regionID, "err", err)
 			}
 		})

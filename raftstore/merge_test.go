@@ -2,7 +2,9 @@ package raftstore_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -194,6 +196,64 @@ func TestReplicatedMerge(t *testing.T) {
 		require.NotNil(t, r)
 		require.Equal(t, fmt.Sprint(round), c.read(r.Id, key))
 	}
+}
+
+// A merge does not begin after a failed handover. If it is interrupted, the store that resumes it has both regions hand over again.
+func TestMergeHandsOver(t *testing.T) {
+	c := replicated(t, raftstore.Config{ElectionTicks: 100})
+	var source, target *metapb.Region
+	c.eventually("split", func() bool {
+		m, r := c.regionOf(mceKey(50))
+		if m != nil {
+			_, _ = m.store.SplitRegion(t.Context(), atEpoch(r), [][]byte{mce("key000050")}) // the bounds show the outcome
+		}
+		_, source = c.regionOf(mceKey(0))
+		_, target = c.regionOf(mceKey(50))
+		return source != nil && target != nil && source.Id != target.Id
+	})
+	// move orders a transfer, and reports whether it has been made.
+	move := func(r *metapb.Region, to uint64) bool {
+		m := c.leader(r.Id)
+		if m != nil && m.id() != to {
+			order := &pdpb.TransferLeader{Peer: peerAt(r, to)}
+			m.store.Operator(&pdpb.RegionHeartbeatResponse{RegionId: r.Id, TransferLeader: order})
+		}
+		return m != nil && m.id() == to
+	}
+	mergeUntil := func(want error) {
+		c.eventually(want.Error(), func() bool {
+			return move(source, 1) && move(target, 1) &&
+				errors.Is(c.live[1].store.MergeRegion(t.Context(), atEpoch(source), target), want)
+		})
+	}
+	onHandOver := func(f func(region uint64) error) {
+		c.watch.mu.Lock()
+		defer c.watch.mu.Unlock()
+		c.watch.onHandOver = f
+	}
+
+	failure := errors.New("no handover")
+	onHandOver(func(uint64) error { return failure })
+	mergeUntil(failure)
+	c.write(source.Id)
+
+	var mu sync.Mutex
+	var handed []uint64
+	onHandOver(func(region uint64) error {
+		mu.Lock()
+		merging := region == target.Id && len(handed) > 0 && handed[len(handed)-1] == source.Id && c.leader(source.Id) == c.live[1]
+		handed = append(handed, region)
+		mu.Unlock()
+		if merging { // the witness seals nothing, so the target can leave
+			c.eventually("the target has moved", func() bool { return move(target, 2) })
+		}
+		return nil
+	})
+	mergeUntil(storage.ErrUndetermined)
+	c.eventually("the regions are one", func() bool { return len(c.live[2].store.Regions()) == 1 })
+	mu.Lock()
+	defer mu.Unlock()
+	require.Equal(t, []uint64{source.Id, target.Id}, handed[len(handed)-2:], "of %v", handed)
 }
 
 func peerAt(r *metapb.Region, store uint64) *metapb.Peer {

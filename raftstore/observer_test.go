@@ -21,23 +21,24 @@ import (
 
 // witness is an observer that remembers.
 type witness struct {
-	mu        sync.Mutex
-	hold      chan struct{} // not nil: what HandOver waits for
-	asked     chan uint64   // gets the term when it begins to wait
-	before    []uint64      // terms of HandOver
-	resumed   int           // calls of what HandOver has returned
-	begun     []storage.Succession
-	splits    []raftstore.Split
-	onSplit   func(raftstore.Split)
-	onErase   func([]storage.Modify) func()
-	onApplied func(storage.AppliedWrite)
-	onExpire  func(storage.CommitMap)
-	onLoss    func(region uint64, left *metapb.Region)
+	mu         sync.Mutex
+	hold       chan struct{} // not nil: what HandOver waits for
+	asked      chan uint64   // gets the term when it begins to wait
+	before     []uint64      // terms of HandOver
+	resumed    int           // calls of what HandOver has returned
+	begun      []storage.Succession
+	splits     []raftstore.Split
+	onHandOver func(region uint64) error
+	onSplit    func(raftstore.Split)
+	onErase    func([]storage.Modify) func()
+	onApplied  func(storage.AppliedWrite)
+	onExpire   func(storage.CommitMap)
+	onLoss     func(region uint64, left *metapb.Region)
 }
 
 func newWitness() *witness {
 	return &witness{
-		asked: make(chan uint64, 1), onSplit: func(raftstore.Split) {},
+		asked: make(chan uint64, 1), onHandOver: func(uint64) error { return nil }, onSplit: func(raftstore.Split) {},
 		onErase: func([]storage.Modify) func() { return nil }, onLoss: func(uint64, *metapb.Region) {},
 		onApplied: func(storage.AppliedWrite) {}, onExpire: func(storage.CommitMap) {},
 	}
@@ -45,9 +46,9 @@ func newWitness() *witness {
 
 func (w *witness) OnLeader(*metapb.Region, uint64) {}
 
-func (w *witness) HandOver(_, term uint64) func() {
+func (w *witness) HandOver(region, term uint64) (func(), error) {
 	w.mu.Lock()
-	hold := w.hold
+	hold, onHandOver := w.hold, w.onHandOver
 	w.before = append(w.before, term)
 	w.mu.Unlock()
 	if hold != nil {
@@ -58,7 +59,7 @@ func (w *witness) HandOver(_, term uint64) func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.resumed++
-	}
+	}, onHandOver(region)
 }
 
 func (w *witness) OnSplit(s raftstore.Split) {

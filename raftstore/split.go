@@ -68,8 +68,13 @@ func (sp *splitter) SplitRegion(ctx context.Context, at storage.Region, encodedK
 
 // proposeSplit has the observer hand over to the regions of the split.
 func (sp *splitter) proposeSplit(ctx context.Context, p *peer, region *metapb.Region, pr *proposal) error {
-	defer sp.sup.goRun(sp.observer.HandOver(region.Id, p.role.Load().term))
-	return sp.router.propose(ctx, p, pr)
+	resume, failure := sp.observer.HandOver(region.Id, p.role.Load().term)
+	defer sp.sup.goRun(resume)
+	err := sp.router.propose(ctx, p, pr)
+	if err == nil {
+		p.warnOfLoss("split", failure)
+	}
+	return err
 }
 
 // splitKeysIn sorts the keys and leaves out what would not split region. One between the versions of a user key is moved in

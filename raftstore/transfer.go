@@ -158,10 +158,12 @@ func (p *peer) keepsUp(id uint64) (ok bool) {
 func (p *peer) prepareTransfer() {
 	attempt, term := p.transfer.prepare(), p.transfer.term
 	p.store.sup.goRun(func() {
-		resume := p.store.observer.HandOver(p.regionID, term)
+		resume, failure := p.store.observer.HandOver(p.regionID, term)
 		p.loop.post(func(l *writeLoop) {
 			if p.transfer.onHandedOver(attempt, resume) {
-				p.startTransfer()
+				if p.startTransfer() {
+					p.warnOfLoss("leader transfer", failure)
+				}
 				l.touch(p)
 			}
 			p.resumeObserver()
@@ -169,13 +171,16 @@ func (p *peer) prepareTransfer() {
 	})
 }
 
-func (p *peer) startTransfer() {
-	if p.transfer.start(!p.stopped && p.isLeader, p.term) {
-		p.lease.revoke(p.term, p.loop.now)
-		p.publishRole()
-		p.loop.announceParts()
-		p.rn.TransferLeader(p.transfer.to)
+// startTransfer returns false if the leadership has ended meanwhile, or the region has been merged into another.
+func (p *peer) startTransfer() bool {
+	if !p.transfer.start(!p.stopped && p.isLeader && p.store.regions.get(p.regionID) == p, p.term) {
+		return false
 	}
+	p.lease.revoke(p.term, p.loop.now)
+	p.publishRole()
+	p.loop.announceParts()
+	p.rn.TransferLeader(p.transfer.to)
+	return true
 }
 
 func (p *peer) resumeObserver() {

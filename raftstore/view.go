@@ -55,7 +55,7 @@ func (rr *reader) regionFor(p *peer, at storage.Region, o storage.ReadOptions) (
 	if p.diverged.Load() && !p.role.Load().always {
 		return nil, errDiverged
 	}
-	if p.merge.prepared.Load() != nil { // another region may have written its keys already: elsewhere, or before a crash
+	if p.merge.prepared.Load() != nil && !o.Handover { // another region may have written its keys: elsewhere, or before a crash
 		return nil, errMergingMode(region)
 	}
 	return region, nil

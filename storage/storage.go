@@ -49,6 +49,7 @@ type ReadOptions struct {
 	Lazy             bool   // of a command that writes: what it sees may be of any time up to its first look
 	Flashback        bool   // a step of a flashback: for regions in that state, where nothing else passes
 	Background       bool   // of the store itself: a region that is read by nobody else is idle
+	Handover         bool   // only for its Region and Term: a region that is being merged serves it, too
 	// Position, if not nil, lets a follower serve once it has applied that entry; see ReadBarrier.
 	Position *LogPosition
 }

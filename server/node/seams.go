@@ -82,14 +82,11 @@ func (o *observer) OnLeader(region *metapb.Region, term uint64) {
 	}
 }
 
-func (o *observer) HandOver(regionID, term uint64) func() {
+func (o *observer) HandOver(regionID, term uint64) (func(), error) {
 	ctx, cancel := context.WithTimeout(o.ctx, handOverLimit)
 	defer cancel()
 	resume, err := o.txn.HandOver(ctx, regionID, term)
-	if err != nil {
-		o.log.Warn("locks may be lost in a leader transfer, split or merge", "region", regionID, "err", err)
-	}
-	return func() { resume(o.ctx) }
+	return func() { resume(o.ctx) }, err
 }
 
 func (o *observer) OnSuccession(s storage.Succession) { o.txn.Succeed(s) }

@@ -26,6 +26,7 @@ import (
 // repeats it at the successor.
 //
 // Invariant: the successor adopts every range lock of a transaction that may still commit. One change seals a region at a time.
+// That includes a region that is being merged: a transfer waits for the merge, or hands over if the merge has been interrupted.
 
 // sealPoll is the pause of a handover that waits for an earlier one, and of a withdrawal that has failed.
 const sealPoll = 5 * time.Millisecond
@@ -49,7 +50,7 @@ func (m *Manager) HandOver(ctx context.Context, regionID, term uint64) (resume R
 // seal waits until no other change has sealed a region, and seals its present leadership.
 func (m *Manager) seal(ctx context.Context, regionID, term uint64) (storage.Region, leadership, error) {
 	for region := (storage.Region{ID: regionID, Term: term}); ; {
-		snap, err := m.store.Snapshot(ctx, region, storage.ReadOptions{Lazy: true})
+		snap, err := m.store.Snapshot(ctx, region, storage.ReadOptions{Lazy: true, Handover: true})
 		if err != nil {
 			return region, leadership{}, err
 		}

@@ -280,15 +280,15 @@ func (n *node) OnLeader(region *metapb.Region, term uint64) {
 }
 
 // HandOver implements raftstore.Observer.
-func (n *node) HandOver(regionID, term uint64) func() {
+func (n *node) HandOver(regionID, term uint64) (func(), error) {
 	if n.c.omitted == rangeValidation { // the more locks are lost, the sooner the anomaly shows
-		return func() {}
+		return func() {}, nil
 	}
 	named := raftsim.WithName(n.ctx, fmt.Sprintf("hand-over of region %d", regionID))
 	ctx, cancel := context.WithTimeout(named, 10*time.Second)
 	defer cancel()
-	resume, _ := n.manager.HandOver(ctx, regionID, term) // locks may be lost
-	return func() { resume(named) }
+	resume, err := n.manager.HandOver(ctx, regionID, term)
+	return func() { resume(named) }, err
 }
 
 // OnSuccession implements raftstore.Observer.

@@ -79,6 +79,19 @@ func TestPlannedChangesLoseNoLock(t *testing.T) {
 	})
 }
 
+// TestMergesLoseNoLock does the same where each region has a replica on each store, so that all neighbours can be merged, and
+// merges meet leader transfers and other merges all the time.
+func TestMergesLoseNoLock(t *testing.T) {
+	eachOfSeeds(t, max(*seeds/4, 1), func(w *raftsim.World) error {
+		c, err := newCluster(w, size{machines: 3, joined: 3, replicas: 3, regions: 6, planned: true})
+		if err != nil {
+			return err
+		}
+		sets := &setWorkload{workload: newWorkload(c)}
+		return sets.check(sets.holdingRanges, c.RaceMerges(c.mischief()))
+	})
+}
+
 // holdingRanges is a pessimistic transaction that relies on its locks.
 func (wl *setWorkload) holdingRanges(ctx context.Context, cl *client, rng *rand.Rand, out *listappend.Txn) {
 	txn, err := cl.BeginWith(ctx, anyOptions(rng, true))
