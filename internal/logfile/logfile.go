@@ -1,8 +1,10 @@
-// Package logfile writes the log of a process asynchronously, so that a full or stalled disk does not block callers.
+// Package logfile writes the log of a process asynchronously, so that a full or stalled disk does not block callers. It
+// limits the rate of repeated messages, so that they do not fill the disk.
 package logfile
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +20,7 @@ type Writer struct {
 	f     io.WriteCloser
 	lines chan logLine
 	lost  atomic.Int64
+	limit limiter
 	stop  chan struct{}
 	done  chan error
 }
@@ -37,6 +40,7 @@ const (
 // NewWriter starts the goroutine that writes to f. Close stops it and closes f.
 func NewWriter(f io.WriteCloser) *Writer {
 	l := &Writer{f: f, lines: make(chan logLine, logLinesMax), stop: make(chan struct{}), done: make(chan error, 1)}
+	l.limit.kinds = map[messageKind]*repeats{}
 	go func() { l.done <- l.run() }()
 	return l
 }
@@ -98,6 +102,7 @@ func (l *Writer) flush() {
 
 // Close writes what is left, if that does not take long.
 func (l *Writer) Close() error {
+	l.limit.releaseAll()
 	close(l.stop)
 	select {
 	case err := <-l.done:
@@ -107,7 +112,8 @@ func (l *Writer) Close() error {
 	}
 }
 
-// Handler returns a handler that writes records of at least the given level to l, in text format.
+// Handler returns a handler that writes records of at least the given level to l, in text format. All handlers of l share one
+// limit on repeated messages.
 func (l *Writer) Handler(level slog.Leveler) slog.Handler {
 	return logHandler{slog.NewTextHandler(l, &slog.HandlerOptions{Level: level}), l}
 }
@@ -116,6 +122,14 @@ func (l *Writer) Handler(level slog.Leveler) slog.Handler {
 type logHandler struct {
 	slog.Handler
 	file *Writer
+}
+
+// Handle implements slog.Handler.
+func (h logHandler) Handle(ctx context.Context, r slog.Record) error {
+	if !h.file.limit.admit(h.Handler, r) {
+		return nil
+	}
+	return h.Handler.Handle(ctx, r)
 }
 
 // WithAttrs implements slog.Handler.
@@ -131,5 +145,6 @@ func (h logHandler) WithGroup(name string) slog.Handler {
 // LastWords implements zaplog.Mourner. The disk may be the reason why the process ends, so the terminal or the journal hears it, too.
 func (h logHandler) LastWords(text string) {
 	fmt.Fprintln(os.Stderr, "scree:", text)
+	h.file.limit.releaseAll()
 	h.file.flush()
 }

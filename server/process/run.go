@@ -304,7 +304,7 @@ func openLog(c Config, dir *dataDir, build Build, level *slog.LevelVar) (*slog.L
 	log := slog.New(file.Handler(level))
 	slog.SetDefault(log)
 	zaplog.ReplaceGlobals(log)
-	grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, file))
+	grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, slog.NewLogLogger(log.Handler(), slog.LevelError).Writer()))
 	log.Info("starting scree", "version", build.Version, "commit", build.Revision, "pid", strconv.Itoa(os.Getpid()))
 	return log, file.Close, nil
 }

@@ -115,7 +115,7 @@ func (e *Engine) events() *pebble.EventListener {
 	log := e.log
 	return &pebble.EventListener{
 		BackgroundError: func(err error) {
-			log.Error("storage engine background error", "err", err)
+			log.Error("storage engine background error", "err", err.Error()) // without its stack trace
 			e.compactions.failed()
 		},
 		DataCorruption: func(i pebble.DataCorruptionInfo) {
