@@ -14,7 +14,8 @@ import (
 )
 
 // driver runs the placement driver of this process. The embedded etcd reads the CA certificates only at startup, so driver restarts
-// the placement driver in place when they change. The members of a cluster restart one after another.
+// the placement driver in place when they change. The members of a cluster restart one after another. It also stops the
+// placement driver while that has no room on the disk.
 //
 // The Cluster owns the driver. mu guards server, which only the run goroutine replaces. Close waits for the goroutines to exit
 // before it closes the server.
@@ -37,8 +38,7 @@ const (
 	driverTimeout = time.Minute
 )
 
-// driverReserve is the disk space that a placement driver reserves for when its disk fills up. etcd exits the process if a write
-// fails.
+// driverReserve is the disk space that a placement driver without stores reserves for when its disk fills up.
 const driverReserve = 256 << 20
 
 // startDriver starts a placement driver. dir is the directory in which it reserves disk space. It is empty if the stores of this
@@ -95,7 +95,8 @@ func (d *driver) current() *pd.Server {
 // TS calls pd.Server.TS on the current server.
 func (d *driver) TS(ctx context.Context) (ts uint64, ok bool, err error) { return d.current().TS(ctx) }
 
-// run restarts the placement driver whenever the CA certificates change. It returns when ctx is done or the member is removed.
+// run restarts the placement driver whenever the CA certificates change or it runs out of room. It returns when ctx is done or the
+// member is removed.
 func (d *driver) run(ctx context.Context) {
 	known := d.tls.Authorities()
 	tick := clock.NewTicker(caPollInterval)
@@ -110,31 +111,37 @@ func (d *driver) run(ctx context.Context) {
 		case err := <-d.current().Mistaken():
 			d.refused(err)
 			return
+		case err := <-d.current().OutOfRoom():
+			d.log.Error("stopping the placement driver until its disk has space", "err", err)
+			if err := d.current().CloseUntilRoom(ctx); ctx.Err() != nil {
+				return
+			} else if err != nil {
+				d.log.Warn("cannot wait for disk space", "err", err)
+			}
 		case <-tick.C:
+			now := d.tls.Authorities()
+			if now == nil || now.Equal(known) {
+				continue
+			}
+			if clock.Sleep(ctx, time.Duration(d.current().Turn())*caPollInterval) != nil {
+				return
+			}
+			d.log.Info("restarting the placement driver to load new CA certificates")
+			known = now
 		}
-		now := d.tls.Authorities()
-		if now == nil || now.Equal(known) {
-			continue
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Duration(d.current().Turn()) * caPollInterval):
-		}
-		d.log.Info("restarting the placement driver to load new CA certificates")
 		for err := d.restart(ctx); err != nil; err = d.restart(ctx) {
 			if errors.Is(err, pd.ErrRemoved) {
 				d.refused(err)
 				return
 			}
-			d.log.Error("cannot restart the placement driver with the new CA certificates; retrying", "err", err)
-			select {
-			case <-ctx.Done():
+			if ctx.Err() != nil {
 				return
-			case <-tick.C:
+			}
+			d.log.Error("cannot restart the placement driver; retrying", "err", err)
+			if clock.Sleep(ctx, caPollInterval) != nil {
+				return
 			}
 		}
-		known = now
 	}
 }
 

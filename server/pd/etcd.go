@@ -38,7 +38,7 @@ func (s *Server) startEtcd(ctx context.Context) error {
 	cfg.TickMs, cfg.ElectionMs = uint(etcdTick.Milliseconds()), uint(o.Etcd.ElectionTimeout.Milliseconds())
 	cfg.QuotaBackendBytes = o.Etcd.QuotaBytes
 	cfg.AutoCompactionMode, cfg.AutoCompactionRetention = embed.CompactorModeRevision, "1000"
-	cfg.SnapshotCount = 10_000
+	cfg.SnapshotCount = snapshotEntries
 	cfg.WarningUnaryRequestDuration = time.Second
 	if f := o.TLS.Files(); f.Cert != "" { // for connections to other members; etcd reloads the certificate for each
 		cfg.PeerTLSInfo = transport.TLSInfo{

@@ -115,6 +115,7 @@ type Server struct {
 	refused    bool            // the file is final, and mistaken has the reason
 	file       memberFile
 	mistaken   chan error // capacity 1
+	outOfRoom  chan error // capacity 1
 
 	ports listeners
 	mux   *mux.Server
@@ -125,7 +126,7 @@ func listen(ctx context.Context, o Options) (*Server, error) {
 	var ports listeners
 	err := ports.open(&o, true)
 	o.setDefaults()
-	s := &Server{o: o, ports: ports, attachment: newAttachment(), mistaken: make(chan error, 1)}
+	s := &Server{o: o, ports: ports, attachment: newAttachment(), mistaken: make(chan error, 1), outOfRoom: make(chan error, 1)}
 	s.calls.self, s.fitness = o.AdvertiseAddr, newAttachment()
 	s.router = channel.NewRouter(channel.RouterOptions{TLS: o.TLS, Dial: o.Dial}) // connects directly: nothing to close
 	if err == nil {
@@ -160,7 +161,8 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 	s.serveClients()
 	s.done.Go(func() { s.closed = s.run(run, lead) })
 	for _, watch := range []func(context.Context){
-		s.watchQuorum, s.watchClients, s.watchSpace, s.watchMembers, s.evictSlowLeaders, s.notifySlowLeaders, s.watchSlowNotices,
+		s.watchQuorum, s.watchClients, s.watchSpace, s.watchDisk, s.watchMembers, s.evictSlowLeaders, s.notifySlowLeaders,
+		s.watchSlowNotices,
 	} {
 		s.done.Go(func() { s.runAttached(run, watch) })
 	}
