@@ -14,9 +14,8 @@ import (
 // admission decides which writes may enter, before Pebble makes all of them wait and while there is room on the disk. A
 // goroutine looks at the engines and keeps the flags; writes look at the flags.
 //
-//	disk        below the reserve: DiskFull. The reserve is for what the store does by itself: flushes, compactions, logs.
-//	            Writes that may go on when the disk is almost full have half of it. Where other stores have space, and soon
-//	            the leaders, ServerIsBusy
+//	disk        below the reserve: DiskFull, see diskspace.go. Where other stores have space, and soon the leaders,
+//	            ServerIsBusy
 //	level 0     too deep, or compactions far behind: ServerIsBusy. Reads suffer from both
 //	memtables   nearly full: ServerIsBusy beyond an eighth of the usual queue, so that what waits for a stalled engine
 //	            does not wait long

@@ -251,6 +251,7 @@ func (l *applyLoop) deleteRange(a *applier, m storage.Modify) {
 	}
 	l.batch.DeleteRange(m.CF, m.Key, end)
 	a.p.size.onDeleteRange()
+	a.p.rangeDeletion.Store(a.at.index + 1) // this entry's
 	m.EndKey = end
 	l.noteErased(m)
 }

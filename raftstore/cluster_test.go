@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +23,8 @@ import (
 
 // network carries messages between the stores of a test, as bytes, and can be cut.
 type network struct {
+	refusedSnapshots atomic.Int32
+
 	mu     sync.Mutex
 	stores map[uint64]raftstore.Receiver
 	ports  map[uint64]*port
@@ -95,7 +98,11 @@ func (p *port) SendSnapshot(msg *raft_serverpb.RaftMessage, src raftstore.Snapsh
 			done(errors.Join(io.ErrClosedPipe, src.Close()))
 			return
 		}
-		done(errors.Join(to.ReceiveSnapshot(msg, src.Next), src.Close()))
+		err := to.ReceiveSnapshot(msg, src.Next)
+		if err != nil {
+			p.n.refusedSnapshots.Add(1)
+		}
+		done(errors.Join(err, src.Close()))
 	}()
 }
 

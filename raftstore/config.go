@@ -45,8 +45,7 @@ type Config struct {
 
 	EntryBytesMax   int   // of one write, 64 MiB; larger ones fail with RaftEntryTooLarge
 	PendingBytesMax int64 // of writes that wait for the log or to be applied, 512 MiB; beyond it ServerIsBusy
-	// DiskReserveBytes are kept free for what the store does by itself, 1 GiB, but no more than a tenth of the disk:
-	// with less, writes fail with DiskFull.
+	// DiskReserveBytes are kept free of new data, 1 GiB, but less on a small disk; see engine.Space.Reserve and diskspace.go.
 	DiskReserveBytes uint64
 	LogBytesMax      int64 // of the raft log; beyond it the data is flushed so that the log can be cut, 256 MiB
 
@@ -115,6 +114,8 @@ type Deps struct {
 	Writes    WriteObserver // nil: nobody looks
 	// EvictsSlow reports whether leaders are to leave slow stores; nil: they are.
 	EvictsSlow func() bool
+	// KnowsLowSpace reports whether all stores know the step diskLow of a full disk; nil: they do.
+	KnowsLowSpace func() bool
 	// CPUDelay returns how long a goroutine usually waits for a CPU; nil: overload.Delay.
 	CPUDelay func() time.Duration
 	Clock    Clock        // nil: SystemClock
@@ -327,6 +328,9 @@ func (d Deps) withDefaults() Deps {
 	}
 	if d.EvictsSlow == nil {
 		d.EvictsSlow = func() bool { return true }
+	}
+	if d.KnowsLowSpace == nil {
+		d.KnowsLowSpace = func() bool { return true }
 	}
 	if d.CPUDelay == nil {
 		d.CPUDelay = overload.Delay

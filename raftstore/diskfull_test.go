@@ -3,6 +3,7 @@ package raftstore_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -36,12 +37,22 @@ func TestDiskFull(t *testing.T) {
 	require.Equal(t, "1", get(t, m.store, 1, "a"))
 	require.NoError(t, write(storage.Modify{Op: storage.OpDelete, CF: storage.CFWrite, Key: []byte("b")}))
 	require.NoError(t, write(storage.Modify{Op: storage.OpPut, CF: storage.CFCommitMap}), "a large transaction can end")
-	for bytes, need := range map[uint64]kvrpcpb.DiskFullOpt{700 << 20: kvrpcpb.DiskFullOpt_AllowedOnAlmostFull, 100 << 20: kvrpcpb.DiskFullOpt_AllowedOnAlreadyFull} {
+	// Each step of the reserve refuses one more of these writes.
+	long, short := storage.Modify{Op: storage.OpPut, CF: storage.CFDefault, Key: []byte("d")}, put("d", "1")
+	short.CF = storage.CFWrite
+	accepts := func(mod storage.Modify, opt kvrpcpb.DiskFullOpt) bool {
+		return m.store.Write(ctx, at, []storage.Modify{mod}, storage.WriteOptions{DiskFullOpt: opt}) == nil
+	}
+	for bytes, want := range map[uint64][4]bool{
+		950 << 20: {false, true, true, true}, 600 << 20: {false, false, true, true}, 100 << 20: {false, false, false, true},
+	} {
 		free(bytes)
 		require.Eventually(t, func() bool { // the store has noticed
-			least, less := storage.WriteOptions{DiskFullOpt: need}, storage.WriteOptions{DiskFullOpt: need - 1}
-			return m.store.Write(ctx, at, []storage.Modify{put("d", "1")}, least) == nil && m.store.Write(ctx, at, []storage.Modify{put("e", "1")}, less) != nil
-		}, time.Minute, time.Millisecond)
+			return want == [4]bool{
+				accepts(short, kvrpcpb.DiskFullOpt_NotAllowedOnFull), accepts(long, kvrpcpb.DiskFullOpt_AllowedOnAlmostFull),
+				accepts(short, kvrpcpb.DiskFullOpt_AllowedOnAlmostFull), accepts(long, kvrpcpb.DiskFullOpt_AllowedOnAlreadyFull),
+			}
+		}, time.Minute, time.Millisecond, "%d MiB", bytes>>20)
 	}
 	free(50 << 30)
 	require.Eventually(t, func() bool { return write(put("c", "2")) == nil }, time.Minute, time.Millisecond)
@@ -77,4 +88,29 @@ func TestFollowersDisksAreFull(t *testing.T) {
 	require.NoError(t, write(storage.Modify{Op: storage.OpDelete, CF: storage.CFWrite, Key: []byte("b")}))
 	fill(full[0], 50<<30)
 	c.eventually("there is space again", func() bool { return write(put("a", "4")) == nil })
+}
+
+// A follower whose disk is already full gets no entries while the others are a majority. It refuses a snapshot that does not fit,
+// and takes that of the emptied region, which frees its space.
+func TestFullFollowerIsEmptied(t *testing.T) {
+	c := replicated(t, raftstore.Config{LogBytesMax: 64 << 10, ElectionTicks: 10_000}) // no follower seems to be gone
+	c.write(1, put("old", "1"))
+	c.peersAgree(1, "old", "1")
+	leader := c.awaitLeader(1)
+	full := leader.id()%3 + 1
+	c.fs[full].(slowDisk).TestingSetDiskUsage(vfs.DiskUsage{TotalBytes: 100 << 30, AvailBytes: 1 << 20})
+	c.eventually("the full follower is known", func() bool { return raftstore.KnowsFull(leader.store, full) })
+	for i := range 16 {
+		c.write(1, put(fmt.Sprint("large", i), string(make([]byte, 512<<10))))
+	}
+	deleteRange := func(from, to string) {
+		c.write(1, storage.Modify{Op: storage.OpDeleteRange, CF: storage.CFWrite, Key: []byte(from), EndKey: []byte(to)})
+	}
+	deleteRange("a", "b")
+	c.eventually("a snapshot is refused", func() bool { return c.net.refusedSnapshots.Load() > 0 })
+	value, err := c.live[full].data.Get(storage.CFWrite, []byte("large0"))
+	require.NoError(t, err)
+	require.Zero(t, len(value))
+	deleteRange("a", "z")
+	c.peersAgree(1, "old", "")
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pingcap/kvproto/pkg/disk_usage"
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"go.etcd.io/raft/v3/raftpb"
 
@@ -92,7 +91,7 @@ func (p *peer) avoids(store uint64) bool {
 		if m.Role == metapb.PeerRole_Learner {
 			continue
 		}
-		if voters++; !slow.has(m.StoreId) && h.usageOf(m.StoreId) == disk_usage.DiskUsage_Normal {
+		if voters++; !slow.has(m.StoreId) && h.usageOf(m.StoreId) == diskNormal {
 			healthy++
 		}
 	}

@@ -191,13 +191,16 @@ func (l *writeLoop) compact(p *peer, durable uint64) {
 	p.publishLog()
 }
 
-// spare lowers index to what all peers have, or on a follower by some.
+// spare lowers index to what all peers have, or on a follower by some unless its disk is full.
 func (p *peer) spare(index uint64) uint64 {
+	if !p.isLeader && p.store.health.fullness() != diskNormal {
+		return index
+	}
 	if !p.isLeader {
 		return index - min(index, keepEntries)
 	}
-	p.rn.WithProgress(func(_ uint64, _ progressType, pr tracker.Progress) {
-		if pr.State != tracker.StateSnapshot {
+	p.rn.WithProgress(func(id uint64, _ progressType, pr tracker.Progress) {
+		if pr.State != tracker.StateSnapshot && !p.missesDeletion(id, pr.Match) {
 			index = min(index, pr.Match)
 		}
 	})

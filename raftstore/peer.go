@@ -71,6 +71,8 @@ type peer struct {
 	checkpoint atomic.Uint64
 	// replayEnd is the end of the log when the raft node was made. Write loop.
 	replayEnd atomic.Uint64
+	// rangeDeletion is the index of the last entry that has deleted a range since the start of the store.
+	rangeDeletion atomic.Uint64
 
 	machines
 	core

@@ -83,7 +83,7 @@ func (sn *snapshotter) checkSnapshot(msg *raft_serverpb.RaftMessage) (*receivedS
 // storeChunks checks the chunks, so that nothing later can fail by them, and stores them.
 func (sn *snapshotter) storeChunks(in *receivedSnapshot, from uint64, next func() ([]byte, error)) error {
 	var order recordOrder
-	for n := uint64(0); ; n++ {
+	for n, size := uint64(0), uint64(0); ; n++ {
 		chunk, err := next()
 		if errors.Is(err, io.EOF) {
 			return nil
@@ -92,6 +92,9 @@ func (sn *snapshotter) storeChunks(in *receivedSnapshot, from uint64, next func(
 			return err
 		}
 		sn.router.detector.RecordData(from, len(chunk))
+		if size += uint64(len(chunk)); !sn.health.hasRoomFor(size) {
+			return errNoRoomForSnapshot
+		}
 		err = eachRecord(chunk, func(cf storage.CF, key, _ []byte) error {
 			if !contains(in.region, key) {
 				return fmt.Errorf("%w: key %x outside of region %d", errBadSnapshot, key, in.region.Id)

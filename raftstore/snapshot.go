@@ -33,6 +33,7 @@ type snapshotter struct {
 	raftLog *raftlog.Log // holds received chunks until they are installed
 	sup     *supervisor
 	router  *router
+	health  *health
 
 	receipts atomic.Uint64 // last receipt number given to a received snapshot
 	sending  chan struct{} // semaphore with one slot for each outgoing snapshot
@@ -78,7 +79,8 @@ func (p *peer) describe(view *engine.Snapshot) (raftpb.Snapshot, error) {
 	}}, nil
 }
 
-// sendSnapshot has a snapshot streamed, or tells raft that it failed when too many are under way.
+// sendSnapshot has a snapshot streamed, or reports a failure to raft when too many are under way, or the last one for a full disk
+// is recent.
 func (p *peer) sendSnapshot(m *raftpb.Message, msg *raft_serverpb.RaftMessage) {
 	s, to := p.store, m.To
 	o := p.snapshots.takeOutbound(m.Snapshot.Metadata.Index)
@@ -86,13 +88,14 @@ func (p *peer) sendSnapshot(m *raftpb.Message, msg *raft_serverpb.RaftMessage) {
 		p.reportSnapshot(to, false)
 		return
 	}
-	select {
-	case s.snapshotter.sending <- struct{}{}:
-	default:
+	f := p.followers.get(to)
+	recent := p.loop.now.Sub(f.snapshotAt) < fullSnapshotTicks*s.cfg.TickInterval
+	if recent && s.health.usageOf(msg.ToPeer.StoreId) != diskNormal || !s.snapshotter.beginSending() {
 		o.close(s.log)
 		p.reportSnapshot(to, false)
 		return
 	}
+	f.snapshotAt = p.loop.now
 	s.transport.SendSnapshot(msg, &snapshotSource{view: o.view, region: o.region}, func(err error) {
 		<-s.snapshotter.sending
 		if err != nil {
@@ -100,6 +103,16 @@ func (p *peer) sendSnapshot(m *raftpb.Message, msg *raft_serverpb.RaftMessage) {
 		}
 		p.reportSnapshot(to, err == nil)
 	})
+}
+
+// beginSending takes a slot for an outgoing snapshot, if there is one.
+func (sn *snapshotter) beginSending() bool {
+	select {
+	case sn.sending <- struct{}{}:
+		return true
+	default:
+		return false
+	}
 }
 
 // reportSnapshot tells raft, in a later turn, what became of a snapshot.

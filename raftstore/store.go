@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -103,14 +104,17 @@ func assemble(config Config, d Deps) *Store {
 	s.flusher = &flusher{data: d.Data, sup: s.sup, regions: s.regions}
 	s.leaders = &leaderNotifier{sup: s.sup, observer: d.Observer, box: newMailbox[leaderNotice]()}
 	s.admission = &admission{cfg: cfg, log: log}
-	s.health = &health{cfg: cfg, clock: d.Clock, log: log, data: d.Data, raftLog: d.Log}
+	s.health = &health{cfg: cfg, clock: d.Clock, log: log, data: d.Data, raftLog: d.Log, knowsLow: d.KnowsLowSpace}
+	s.health.staging.Store(math.MaxUint64)
 	s.repairs = &repairs{log: log, data: d.Data, sup: s.sup, regions: s.regions}
 	s.ingester = &ingester{cfg: cfg, log: log, data: d.Data}
 	s.reader = &reader{cfg: cfg, clock: d.Clock, data: d.Data, sup: s.sup, router: s.router}
 	s.writer = &writer{
 		cfg: cfg, sup: s.sup, router: s.router, admission: s.admission, health: s.health, ingester: s.ingester,
 	}
-	s.snapshotter = &snapshotter{cfg: cfg, raftLog: d.Log, sup: s.sup, router: s.router, sending: make(chan struct{}, snapshotsOut)}
+	s.snapshotter = &snapshotter{
+		cfg: cfg, raftLog: d.Log, sup: s.sup, router: s.router, health: s.health, sending: make(chan struct{}, snapshotsOut),
+	}
 	s.splitter = &splitter{
 		cfg: cfg, log: log, data: d.Data, placement: d.Placement, observer: d.Observer,
 		sup: s.sup, router: s.router,

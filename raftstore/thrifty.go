@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"slices"
+	"time"
 
 	"github.com/pingcap/kvproto/pkg/metapb"
 	"go.etcd.io/raft/v3/raftpb"
@@ -21,8 +22,9 @@ import (
 
 // follower is a leader's state for another peer, in addition to raft's progress.
 type follower struct {
-	commitSent uint64 // the greatest commit index in an append
-	readIndex  uint64 // the greatest index that its reads have been told to wait for
+	snapshotAt time.Time // when its last snapshot was sent
+	commitSent uint64    // the greatest commit index in an append
+	readIndex  uint64    // the greatest index that its reads have been told to wait for
 	deferred   *raftpb.Message
 	room       raftpb.Message // for deferred
 }

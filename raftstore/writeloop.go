@@ -472,7 +472,7 @@ func (p *peer) send(m *raftpb.Message) {
 
 func (p *peer) transmit(m *raftpb.Message) {
 	to := p.findPeer(m.To)
-	if to == nil || p.leavesElection(m) || asksForVote(m) && p.owed.outstanding(p.log) {
+	if to == nil || p.leavesElection(m) || p.withholds(m, to) || asksForVote(m) && p.owed.outstanding(p.log) {
 		return // raft will learn of it if to has left the group
 	}
 	msg := &raft_serverpb.RaftMessage{

@@ -6,4 +6,5 @@ var (
 	CurrentRules      = since(9, "current rules for the expressions and collations of tables")
 	DefaultCollations = since(9, "a change of the default collations")
 	ClosedPorts       = since(9, "ports that are closed by default")
+	LowDiskSpace      = since(9, "space for deletions that the binary log cannot use")
 )

@@ -47,6 +47,9 @@ func (l *Log) Pressure() engine.Pressure { return l.eng.Pressure() }
 // UnflushedBytes is that of the engine.
 func (l *Log) UnflushedBytes() uint64 { return l.eng.UnflushedBytes() }
 
+// FlushRangeDeletions is that of the engine.
+func (l *Log) FlushRangeDeletions() error { return l.eng.FlushRangeDeletions() }
+
 // StartCompactions is that of the engine.
 func (l *Log) StartCompactions() { l.eng.StartCompactions() }
 

@@ -27,7 +27,6 @@ import (
 	"github.com/scree-db/scree/server/pd"
 	"github.com/scree-db/scree/server/stopcheck"
 	"github.com/scree-db/scree/storage/autoinc"
-	"github.com/scree-db/scree/storage/engine"
 	"github.com/scree-db/scree/storage/kvclient"
 )
 
@@ -92,6 +91,9 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 			return nil, err
 		}
 	}
+	if err := awaitRoom(ctx, o.FS, o.Dir, o.Logger); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
 	if err := o.Keys.Begin(); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
@@ -105,7 +107,7 @@ func StartCluster(ctx context.Context, o ClusterOptions) (*Cluster, error) {
 	c.scheduler = o.Coprocessor.NewScheduler()
 	o.Coprocessor.Scheduler = c.scheduler
 	for _, step := range []func(context.Context, ClusterOptions) error{
-		checkCertificate, releaseReserves, c.startClock, c.startPD, c.connect, c.startSharedAutoInc, c.compareClocks, c.rememberDrivers,
+		checkCertificate, c.startClock, c.startPD, c.connect, c.startSharedAutoInc, c.compareClocks, c.rememberDrivers,
 		c.startStores, c.followOrders,
 	} {
 		if err := step(pdclient.WaitForLeader(ctx), o); err != nil {
@@ -130,16 +132,6 @@ func checkCertificate(_ context.Context, o ClusterOptions) error {
 		return nil
 	}
 	return o.TLS.CheckHost(o.AdvertiseHost)
-}
-
-// releaseReserves makes room for the start on a full disk: the placement driver's, too.
-func releaseReserves(_ context.Context, o ClusterOptions) error {
-	for i := range o.Stores {
-		if err := engine.ReleaseReserve(o.FS, o.storeDir(i)); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (c *Cluster) startPD(ctx context.Context, o ClusterOptions) (err error) {

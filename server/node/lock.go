@@ -69,10 +69,11 @@ func readPID(f *os.File) int {
 	return pid
 }
 
+// writePID overwrites the file, which needs no space on a full disk.
 func writePID(f *os.File) error {
-	if err := f.Truncate(0); err != nil {
+	n, err := f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
+	if err != nil {
 		return err
 	}
-	_, err := f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
-	return err
+	return f.Truncate(int64(n))
 }

@@ -248,8 +248,11 @@ func (s *Store) listen(context.Context) error {
 	return nil
 }
 
-func (s *Store) openEngines(context.Context) error {
-	var err error
+func (s *Store) openEngines(ctx context.Context) error {
+	err := engine.AwaitRoom(ctx, s.opts.FS, s.log, s.opts.Dir)
+	if err != nil {
+		return err
+	}
 	s.disk, err = engine.NewDisk(s.opts.FS, s.opts.Dir, s.diskReserve(), s.log)
 	if err != nil {
 		return err
@@ -326,6 +329,8 @@ func (s *Store) openRaft(context.Context) error {
 		EvictsSlow: s.opts.PD.EvictsSlowStores,
 		Clock:      s.opts.RaftClock,
 		Rand:       rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), Logger: s.log,
+
+		KnowsLowSpace: func() bool { return s.opts.PD.Features().Active(feature.LowDiskSpace) },
 	})
 	if err != nil {
 		return fmt.Errorf("open store %d: %w", s.id, err)
@@ -509,10 +514,13 @@ func (s *Store) runOnData(run func(ctx context.Context)) {
 func (s *Store) Close() error {
 	s.once.Do(func() {
 		s.cancel()
-		for i := len(s.closers) - 1; i >= 0; i-- {
-			s.err = errors.Join(s.err, s.closers[i]())
-		}
-		s.running.Wait()
+		s.err = closeUnlessFull(s.disk, func() (err error) {
+			for _, closer := range slices.Backward(s.closers) {
+				err = errors.Join(err, closer())
+			}
+			s.running.Wait()
+			return err
+		})
 	})
 	return s.err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -42,6 +43,9 @@ func openDataDir(ctx context.Context, c *Config) (*dataDir, error) {
 	lock, err := node.LockDir(c.DataDir)
 	if err != nil {
 		return nil, err
+	}
+	if err := node.AwaitRoom(ctx, c.DataDir, slog.Default()); err != nil {
+		return nil, errors.Join(err, lock.Unlock())
 	}
 	if err := keys.Begin(); err != nil {
 		return nil, errors.Join(err, lock.Unlock())

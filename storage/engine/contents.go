@@ -75,6 +75,14 @@ func (e *Engine) RangeDeletions() int {
 	return e.unflushed.ranges
 }
 
+// FlushRangeDeletions begins a flush if the memtables have range deletions.
+func (e *Engine) FlushRangeDeletions() error {
+	if e.RangeDeletions() == 0 {
+		return nil
+	}
+	return e.AsyncFlush()
+}
+
 // RangeWorth is the number of neighbouring keys from which on a range deletion is better than one for each.
 const RangeWorth = 64
 

@@ -1,8 +1,12 @@
 package engine
 
 import (
+	"context"
+	"crypto/rand"
 	"errors"
+	"fmt"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -63,9 +67,9 @@ func (f smallFile) Write(p []byte) (int, error) {
 	return f.File.Write(p)
 }
 
-// Preallocate takes space for the reserve only.
+// Preallocate takes space for placeholders only.
 func (f smallFile) Preallocate(_, length int64) error {
-	if f.fs.PathBase(f.name) != reserveFile {
+	if !strings.HasPrefix(f.fs.PathBase(f.name), workingFile) {
 		return nil
 	}
 	_, err := f.Write(make([]byte, length))
@@ -103,50 +107,94 @@ func TestWritesWaitForSpace(t *testing.T) {
 	})
 }
 
-// The reserve counts as free, is given back in parts to writes that need it, and taken again when there is space.
-func TestReserve(t *testing.T) {
-	fs := newSmallFS(100 << 20)
+// reserved returns a disk of 96 MiB with its placeholders: 6 MiB for a restart, and half of the reserve of 16 MiB.
+func reserved(t *testing.T) (*smallFS, *Disk) {
+	fs := newSmallFS(96 << 20)
 	d, err := NewDisk(fs, "", 1<<30, quiet)
 	require.NoError(t, err)
-	defer func() { require.NoError(t, d.Close()) }()
+	t.Cleanup(func() { require.NoError(t, d.Close()) })
+	require.NoError(t, errors.Join(d.MaintainReserve(), d.MaintainReserve()))
+	require.EqualValues(t, 82, fs.free()>>20)
+	return fs, d
+}
+
+// The working placeholder counts as free, is given back in parts to writes that need it, and taken again when there is space. No
+// write gets the space for a restart.
+func TestReserve(t *testing.T) {
+	fs, d := reserved(t)
 	free := func() uint64 {
 		s, known, err := spaceOf(d, "")
 		require.True(t, known)
 		require.NoError(t, err)
 		return s.Free >> 20
 	}
-	require.NoError(t, d.MaintainReserve())
-	require.EqualValues(t, 90, fs.free()>>20)
-	require.EqualValues(t, 100, free())
-	fs.other.Store(95 << 20)
+	require.EqualValues(t, 90, free())
+	fs.other.Store(82 << 20)
 	f, err := d.Create("file", vfs.WriteCategoryUnspecified)
 	require.NoError(t, err)
 	n, err := f.Write(make([]byte, 2<<20))
 	require.NoError(t, err)
 	require.Equal(t, 2<<20, n)
-	require.EqualValues(t, 3, free())
-	require.Zero(t, fs.free()>>20, "a part is still held")
+	require.EqualValues(t, 6, free())
+	require.EqualValues(t, 2, fs.free()>>20, "a part is still held")
 	fs.other.Store(0)
 	require.NoError(t, d.MaintainReserve())
-	require.EqualValues(t, 88, fs.free()>>20)
-	require.EqualValues(t, 98, free())
-	fs.other.Store(88 << 20)
-	require.NoError(t, d.MaintainReserve())
-	require.EqualValues(t, 5, fs.free()>>20, "others need it, too")
-	require.EqualValues(t, 10, free())
+	require.EqualValues(t, 80, fs.free()>>20)
+	require.EqualValues(t, 88, free())
+	for range 10 {
+		fs.other.Add(fs.free())
+		require.NoError(t, d.MaintainReserve())
+	}
+	require.Zero(t, free(), "others need it, too")
+	require.EqualValues(t, 6, d.restart.bytes.Load()>>20)
 }
 
-// A store that has no room to start says so at once.
-func TestNoRoomToStart(t *testing.T) {
-	fs := newSmallFS(100 << 20)
-	d, err := NewDisk(fs, "", 1<<30, quiet)
-	require.NoError(t, err)
-	require.NoError(t, errors.Join(d.MaintainReserve(), d.Close()))
-	fs.other.Store(95 << 20)
-	d, err = NewDisk(fs, "", 1<<30, quiet)
-	require.NoError(t, err, "with what was reserved")
-	require.NoError(t, d.Close())
-	fs.other.Store(99 << 20)
-	_, err = NewDisk(fs, "", 1<<30, quiet)
-	require.ErrorContains(t, err, "is full")
+// A start gives back the placeholders that it needs, and waits if they are not enough.
+func TestRoomToStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fs, _ := reserved(t)
+		fs.other.Store(70 << 20)
+		require.NoError(t, AwaitRoom(t.Context(), fs, quiet, ""))
+		require.EqualValues(t, 20, fs.free()>>20, "the space for a restart is still held")
+		fs.other.Add(fs.free())
+		require.NoError(t, AwaitRoom(t.Context(), fs, quiet, ""))
+		require.EqualValues(t, 6, fs.free()>>20)
+
+		fs.other.Add(fs.free())
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		require.ErrorContains(t, AwaitRoom(ctx, fs, quiet, ""), "is full")
+		time.AfterFunc(time.Hour, func() { fs.other.Store(0) })
+		require.NoError(t, AwaitRoom(t.Context(), fs, quiet, ""))
+	})
+}
+
+// A compaction that does not fit gives its space back instead of waiting, and succeeds once there is room.
+func TestCompactionLeavesRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fs := newSmallFS(96 << 20)
+		d, err := NewDisk(fs, "", 1<<30, quiet)
+		require.NoError(t, err)
+		e, err := Open("db", Options{FS: d, Logger: quiet, DisableWAL: true, LateCompactions: true})
+		require.NoError(t, err)
+		for table := range 16 { // all overlap
+			b := e.NewBatch()
+			for i := range 16 {
+				value := make([]byte, 32<<10)
+				rand.Read(value)
+				b.Put(storage.CFDefault, fmt.Appendf(nil, "%02d/%02d", i, table), value)
+			}
+			require.NoError(t, errors.Join(b.Commit(false), b.Close(), e.Flush()))
+		}
+		fs.other.Store(fs.free() - 6<<20)
+		e.StartCompactions()
+		time.Sleep(2*retryAfter + retryAfter/2)
+		require.Zero(t, d.WaitingFor())
+		require.Greater(t, fs.free(), int64(5<<20))
+		require.Equal(t, 16, e.Pressure().Sublevels)
+		fs.other.Store(0)
+		time.Sleep(2 * retryAfter)
+		require.Zero(t, e.Pressure().Sublevels)
+		require.NoError(t, errors.Join(e.Close(), d.Close()))
+	})
 }

@@ -11,7 +11,7 @@ type pacedFS struct {
 // Create implements vfs.FS.
 func (fs *pacedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := fs.FS.Create(name, category)
-	if err != nil || fs.pace == nil || category != "pebble-compaction" && category != "pebble-memtable-flush" {
+	if err != nil || fs.pace == nil || category != compactionWrites && category != "pebble-memtable-flush" {
 		return f, err
 	}
 	return pacedFile{f, fs.pace}, nil

@@ -15,6 +15,8 @@ type Pressure struct {
 	Sublevels int
 	// DebtBytes is what compactions have to rewrite until all levels have their sizes.
 	DebtBytes uint64
+	// CompactingBytes is the output so far of the compactions under way.
+	CompactingBytes uint64
 }
 
 // Pressure reads the engine's state.
@@ -23,6 +25,7 @@ func (e *Engine) Pressure() Pressure {
 	limit := float64(e.options.MemTableStopWritesThreshold) * float64(e.options.MemTableSize)
 	return Pressure{
 		MemTables: float64(m.MemTable.Size) / limit, Sublevels: int(m.Levels[0].Sublevels), DebtBytes: m.Compact.EstimatedDebt,
+		CompactingBytes: uint64(max(0, m.Compact.InProgressBytes)),
 	}
 }
 

@@ -77,11 +77,11 @@ func (m *Manager) pause(ctx context.Context) error {
 	}
 }
 
-// writeLocks writes the locks of a sealed leadership to its log. They add no data, and a store that is overloaded or almost full is
+// writeLocks writes the locks of a sealed leadership to its log. They add no data, and a store that is overloaded or full is
 // likely to give its leaders away, so they pass the flow control of writes.
 func (m *Manager) writeLocks(ctx context.Context, region storage.Region, at leadership) error {
 	pb := &kvrpcpb.Context{
-		RegionId: at.region, Term: at.term, Priority: kvrpcpb.CommandPri_High, DiskFullOpt: kvrpcpb.DiskFullOpt_AllowedOnAlmostFull,
+		RegionId: at.region, Term: at.term, Priority: kvrpcpb.CommandPri_High, DiskFullOpt: kvrpcpb.DiskFullOpt_AllowedOnAlreadyFull,
 	}
 	if list, term := m.memory.between(at.region, nil, nil); term == at.term {
 		for batch := range slices.Chunk(list, resolveBatch) {

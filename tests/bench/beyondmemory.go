@@ -246,7 +246,7 @@ func (r *beyondRun) noteSpace(when string) error {
 		switch name := filepath.Base(path); {
 		case name == "pd":
 			return filepath.SkipDir
-		case name == "space_placeholder_file", strings.HasPrefix(name, "ib_logfile"):
+		case strings.HasPrefix(name, "space_placeholder_file"), strings.HasPrefix(name, "ib_logfile"):
 			return nil
 		}
 		return u.addFile(path, entry, err)
