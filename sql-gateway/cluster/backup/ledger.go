@@ -71,7 +71,7 @@ func (l ledger) record(ctx context.Context, p position, expired ...position) (co
 	}
 	for again := true; again; again = kvutil.IsRace(err) {
 		err = kvutil.InTxn(ctx, l.c.Begin, func(txn *kvclient.Txn) error {
-			txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlmostFull)
+			txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlreadyFull)
 			txn.SetPriority(kvrpcpb.CommandPri_High)
 			for _, e := range expired {
 				if err := txn.Delete(ledgerKey(e.timeline)); err != nil {

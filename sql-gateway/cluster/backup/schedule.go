@@ -143,7 +143,7 @@ func (g *Gateway) modifySchedule(ctx context.Context, name string, change coordi
 	key := scheduleKey(name)
 	for {
 		err = kvutil.InTxn(ctx, g.Client.Begin, func(txn *kvclient.Txn) error {
-			txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlmostFull) // backups go on, and the GC barrier with them
+			txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlreadyFull) // backups go on, and the GC barrier with them
 			txn.SetPriority(kvrpcpb.CommandPri_High)
 			val, err := txn.Get(ctx, key)
 			if err != nil {

@@ -88,7 +88,7 @@ func (g *Guard) observe(ctx context.Context) (r record, err error) {
 	if !timeChanged && !timestampsChanged {
 		return r, nil
 	}
-	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlmostFull) // the callers free space
+	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlreadyFull) // the callers free space
 	if err := kvutil.SetJSON(txn, recordKey, r); err != nil {
 		return r, err
 	}

@@ -42,8 +42,6 @@ type Election[R any] struct {
 	Modify func(ctx context.Context, change Change[R]) (*R, error)
 	// IsGone, if not nil, reports whether a holder has died. Its lease then ends before the TTL.
 	IsGone func(ctx context.Context, holder string) bool
-	// Prepare, if not nil, configures every transaction except that of Resign.
-	Prepare func(*kvclient.Txn)
 }
 
 // Change computes the next version of a record, or returns nil to write nothing. stored is nil if there is no record, and must not
@@ -53,7 +51,7 @@ type Change[R any] = func(txn *kvclient.Txn, stored *R) (*R, error)
 // Campaign acquires or renews the lease at the timestamp now, and returns the record and the previous holder. It fails with
 // ErrNotLeader while another gateway's lease is valid.
 func (e *Election[R]) Campaign(ctx context.Context, now uint64) (record *R, previous string, err error) {
-	record, err = e.modify(ctx, func(_ *kvclient.Txn, stored *R) (*R, error) {
+	record, err = e.Modify(ctx, func(_ *kvclient.Txn, stored *R) (*R, error) {
 		if stored == nil {
 			return nil, ErrNoRecord
 		}
@@ -80,7 +78,7 @@ func (e *Election[R]) Grant(record R, now uint64) *R {
 // Update is a fenced write: it runs change only if this gateway is the leader, and else fails with ErrNotLeader. A concurrent
 // takeover writes the same record, so at most one of the two transactions commits.
 func (e *Election[R]) Update(ctx context.Context, change Change[R]) (*R, error) {
-	return e.modify(ctx, func(txn *kvclient.Txn, stored *R) (*R, error) {
+	return e.Modify(ctx, func(txn *kvclient.Txn, stored *R) (*R, error) {
 		if stored == nil {
 			return nil, ErrNotLeader
 		}
@@ -126,15 +124,6 @@ func (e *Election[R]) Resign(ctx context.Context) error {
 		return &next, nil
 	})
 	return err
-}
-
-func (e *Election[R]) modify(ctx context.Context, change Change[R]) (*R, error) {
-	return e.Modify(ctx, func(txn *kvclient.Txn, stored *R) (*R, error) {
-		if e.Prepare != nil {
-			e.Prepare(txn)
-		}
-		return change(txn, stored)
-	})
 }
 
 // LockElection elects the leaders of named jobs by user-level locks. A job's name must contain a capital letter, which the names of

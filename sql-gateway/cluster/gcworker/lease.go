@@ -87,7 +87,7 @@ func inTxn(ctx context.Context, c *kvclient.Client, key []byte, change func(txn 
 		return err
 	}
 	defer txn.Rollback()
-	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlmostFull) // collection frees space
+	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlreadyFull) // collection frees space
 	old, err := txn.Get(ctx, key)
 	if err != nil {
 		return err

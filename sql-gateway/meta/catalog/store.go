@@ -46,7 +46,7 @@ func (s clientStore) Begin(ctx context.Context) (Txn, error) {
 		return nil, err
 	}
 	// Metadata is small, and without it nothing can be dropped, nor gateways stay members.
-	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlmostFull)
+	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlreadyFull)
 	txn.SetPriority(kvrpcpb.CommandPri_High)
 	return txn.Internal(), nil
 }

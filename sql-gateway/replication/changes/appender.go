@@ -193,7 +193,7 @@ func (p *pendingTxn) putChunk(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return w.commit(ctx, *w.cp, func(txn *kvclient.Txn, _ *checkpoint) error { return txn.Set(key, val) })
+		return w.commit(ctx, *w.cp, func(txn *kvclient.Txn, _ *checkpoint) error { return putSegment(txn, key, val) })
 	})
 	return nil
 }
@@ -240,7 +240,7 @@ func (a *appender) flush(ctx context.Context) error {
 	full := a.next.Offset >= a.w.Settings().FileBytes && len(a.sealed) > 0
 	err := a.w.commit(ctx, a.next, func(txn *kvclient.Txn, c *checkpoint) error {
 		for _, s := range a.sealed {
-			if err := txn.Set(s.key, s.val); err != nil {
+			if err := putSegment(txn, s.key, s.val); err != nil {
 				return err
 			}
 		}

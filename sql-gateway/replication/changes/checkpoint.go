@@ -113,6 +113,7 @@ func tryUpdateCheckpoint(ctx context.Context, c *kvclient.Client, change coordin
 		return nil, err
 	}
 	defer txn.Rollback()
+	setUrgent(txn)
 	now, err := readCheckpoint(ctx, txn)
 	if err != nil {
 		return nil, err
@@ -152,9 +153,16 @@ func confirmCommit(ctx context.Context, c *kvclient.Client, val []byte, unknown 
 	return nil
 }
 
-// setUrgent gives a transaction high priority and lets it write to nearly full disks. Checkpoint transactions are small, and much
-// depends on them.
+// setUrgent gives a transaction high priority and lets it write to full disks. Checkpoint transactions are small, and a purge of
+// the log is one of them.
 func setUrgent(txn *kvclient.Txn) {
-	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlmostFull)
+	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlreadyFull)
 	txn.SetPriority(kvrpcpb.CommandPri_High)
+}
+
+// putSegment writes a segment in a checkpoint transaction. Segments may use a part of the disks' reserve, because deleted rows
+// are collected only once they are logged. Beyond it the log stalls, and leaves the rest to deletions.
+func putSegment(txn *kvclient.Txn, key, val []byte) error {
+	txn.SetDiskFullOpt(kvrpcpb.DiskFullOpt_AllowedOnAlmostFull)
+	return txn.Set(key, val)
 }

@@ -117,7 +117,7 @@ func (s *Store) Run(ctx context.Context) {
 // election elects the writer. The lease is part of the checkpoint, so every write to the log is fenced.
 func (s *Store) election() *coordination.Election[checkpoint] {
 	return &coordination.Election[checkpoint]{
-		ID: s.ID, TTL: leaseTime, Prepare: setUrgent, IsGone: s.IsGone,
+		ID: s.ID, TTL: leaseTime, IsGone: s.IsGone,
 		Lease: func(c *checkpoint) (*string, *uint64) { return &c.Writer, &c.Expires },
 		Modify: func(ctx context.Context, change coordination.Change[checkpoint]) (*checkpoint, error) {
 			return updateCheckpoint(ctx, s.Client, change)
@@ -220,9 +220,13 @@ func (w *writer) advance(ctx context.Context) error {
 		end := tso.Sub(now, lag)
 		to := min(end, tso.Add(w.cp.TS, windowMax))
 		if to > w.cp.TS {
-			if err := w.append(ctx, to); err != nil {
-				return err
-			}
+			err = w.append(ctx, to)
+		}
+		if errors.As(err, new(*kvclient.DiskFullError)) { // expired files make room
+			return errors.Join(err, w.maintain(ctx))
+		}
+		if err != nil {
+			return err
 		}
 		if err := w.maintain(ctx); err != nil {
 			return err
