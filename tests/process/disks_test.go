@@ -159,6 +159,59 @@ func TestFullDisk(t *testing.T) {
 	require.Equal(t, 0, p.stop(t))
 }
 
+// The binary log of deletions does not fit on a full disk. It stalls, the deletions go on, and it has all of them after a purge.
+// The process also outlasts another program that takes all space, and starts again on what that has left.
+func TestFullDiskWithBinaryLog(t *testing.T) {
+	parallel(t, heavy, 20)
+	dir := filepath.Join(t.TempDir(), "data")
+	disk := mountDisk(t, dir)
+	if disk == nil {
+		t.Skip("takes root and loop devices")
+	}
+	ballast := filepath.Join(dir, "ballast")
+	require.NoError(t, exec.Command("fallocate", "--length", "200M", ballast).Run())
+	flags := []string{"--port-offset", freeOffset(t), "--log-bin"}
+	p := start(t, dir, flags...)
+	db := p.open(t)
+	mustExec(t, db, "CREATE TABLE large (id BIGINT PRIMARY KEY, v LONGBLOB)")
+	logged := func() (transactions int, err error) { // it waits for the log
+		err = db.QueryRow("SELECT SUBSTRING_INDEX(@@gtid_executed, '-', -1)").Scan(&transactions)
+		return transactions, err
+	}
+	before, err := logged()
+	require.NoError(t, err)
+	rows := 0
+	for err = insertLarge(db, rows); err == nil; err = insertLarge(db, rows) {
+		if rows++; rows%10 == 0 { // the log gets its half of the disk
+			_, err = logged()
+			require.NoError(t, err)
+		}
+	}
+	requireDiskFull(t, err)
+	mustExec(t, db, "FLUSH BINARY LOGS")
+	for id := range rows {
+		mustExec(t, db, fmt.Sprint("DELETE FROM large WHERE id = ", id))
+	}
+	_, err = logged()
+	require.ErrorContains(t, err, "the binary log is stalled")
+	mustExec(t, db, "FLUSH BINARY LOGS", "PURGE BINARY LOGS TO 'binlog.000003'")
+	var after int
+	require.Eventually(t, func() bool { after, err = logged(); return err == nil }, patience, commandTick)
+	require.Equal(t, 2*rows, after-before)
+
+	free := disk.fill(t)
+	require.Eventually(t, func() bool {
+		_, err := os.Stat(filepath.Join(dir, "store-1", "space_placeholder_file"))
+		return errors.Is(err, os.ErrNotExist)
+	}, patience, commandTick, "the other program gets all that the store gives back")
+	require.Zero(t, sqltest.Value[int](t, db, "SELECT COUNT(*) FROM large"))
+	p.kill(t)
+	free()
+	require.Error(t, exec.Command("dd", "if=/dev/zero", "of="+ballast, "bs=64K", "oflag=append", "conv=notrunc").Run())
+	p = start(t, dir, flags...)
+	mustExec(t, p.open(t), "DROP TABLE large")
+}
+
 // fillTable inserts rows from an id on into the table large until the disk is full.
 func fillTable(t *testing.T, db *sql.DB, from int) {
 	t.Helper()

@@ -54,6 +54,8 @@ var nodeFaults = []nodeFault{
 	{"slow disk", false, func(c *faultyNodes, node int) func() {
 		return c.alternate(c.freezing(node), 400*time.Millisecond, 20*time.Millisecond)
 	}},
+	{"full disk", false, (*faultyNodes).fillDisk},
+	{"full disk, with the log", false, (*faultyNodes).fillDisk},
 }
 
 // TestNodeFaults gives one of three nodes a fault, while a restricted account runs several kinds of statement at all
@@ -85,7 +87,11 @@ func TestNodeFaults(t *testing.T) {
 
 // runNodeFault returns the longest wait of each kind of statement, the share of the rate that remains, and the errors.
 func runNodeFault(t *testing.T, f nodeFault, leads bool) (cells []string) {
-	c := startFaultyNodes(t, f.name == "slow disk")
+	var flags []string
+	if strings.HasSuffix(f.name, "with the log") {
+		flags = []string{"--log-bin"}
+	}
+	c := startFaultyNodes(t, strings.Contains(f.name, "disk"), flags...)
 	victim := c.gatherLeaders()
 	if !leads {
 		victim = (victim + 1) % len(c.nodes)
@@ -208,6 +214,9 @@ func (c *faultyNodes) freezing(node int) faultSwitch {
 	run := func(option string) error { return exec.Command("fsfreeze", option, c.dirOf(node)).Run() }
 	return faultSwitch{func() error { return run("--freeze") }, func() error { return run("--unfreeze") }}
 }
+
+// fillDisk has another program take all space of a node's disk.
+func (c *faultyNodes) fillDisk(node int) (repair func()) { return (&disk{c.dirOf(node)}).fill(c.t) }
 
 func (c *faultyNodes) hold(s faultSwitch) (repair func()) {
 	require.NoError(c.t, s.on())
