@@ -115,7 +115,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses new data because its disk is full."
-          runbook: Free space, add a store, or drop or truncate tables, which still works.
+          runbook: Free space, add a store, drop or truncate tables, or purge the binary log, which still works.
       - alert: ScreeStoreOverloaded
         expr: avg_over_time(scree_raftstore_refuses_writes{reason="busy"}[10m]) > 0.25
         labels: {severity: warning}
