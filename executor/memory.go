@@ -16,8 +16,10 @@ type Memory struct {
 	queued atomic.Int64 // the part of used that is on its way to an operator; see Queue
 	peak   atomic.Int64
 	active atomic.Int64 // accounts that draw on this one and have something charged
-	// observer is informed when the peak first exceeds largeBytes; it may be nil.
+	// observer is informed when the peak or the values first exceed largeBytes; it may be nil.
 	observer LargeObserver
+	isLarge  atomic.Bool // the observer has been informed
+	values   valueCounts
 }
 
 // LargeObserver learns that an account has grown large.
@@ -142,11 +144,17 @@ func (m *Memory) notePeak(used int64) {
 			return
 		}
 		if m.peak.CompareAndSwap(peak, used) {
-			if peak <= largeBytes && used > largeBytes && m.observer != nil {
-				m.observer.NoteLarge()
+			if used > largeBytes {
+				m.noteLarge()
 			}
 			return
 		}
+	}
+}
+
+func (m *Memory) noteLarge() {
+	if m.observer != nil && !m.isLarge.Swap(true) {
+		m.observer.NoteLarge()
 	}
 }
 

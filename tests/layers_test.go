@@ -22,6 +22,7 @@ var layers = []string{
 	"internal/invariants internal/spelling internal/yield internal/logfile internal/clock internal/sqlquote internal/sqlclient",
 	"internal/overload internal/coalesce internal/inline internal/waits internal/benchtable internal/chartable internal/capacity",
 	"internal/hamt internal/taskgroup internal/setting internal/files/durable internal/simd internal/tpch internal/feature",
+	"internal/charge",
 	"codec/* executor/optimization internal/ratelimit internal/recoveryepoch executor/wasm/meter executor/wasm/guest",
 	"executor/lifetime executor/textbatch executor/wasm executor/wasm/guest/example executor/wasm/wasmtest",
 	"internal/clusterclock internal/net/direct internal/net/peeruser internal/historytoken internal/gcquery internal/files/arrowfile",

@@ -257,7 +257,10 @@ func (c *Cluster) startStores(ctx context.Context, o ClusterOptions) error {
 			if !own.Embedded && o.Stores == 1 { // stores of one process register in turn, and would wait for each other
 				own.Waiting = o.Waiting
 			}
-			own.borrowed = func() int64 { return (o.Coprocessor.Memory.Used() + c.cacheCut.Load()) / int64(o.Stores) }
+			own.borrowed = func() int64 {
+				m := o.Coprocessor.Memory
+				return (m.Used() + m.Values().Used() + c.cacheCut.Load()) / int64(o.Stores)
+			}
 			c.stores[i], err = prepareStore(ctx, own)
 			return err
 		})

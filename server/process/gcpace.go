@@ -116,6 +116,19 @@ func (p *gcPacer) afterGC(*gcSentinel) {
 	runtime.SetFinalizer(&gcSentinel{pacer: p}, p.afterGC)
 }
 
+// roomMaker returns an executor.Ceiling.MakeRoom that calls shrinkCaches. The runtime allocates beyond its limit while it collects,
+// so a few large allocations in a row could exhaust the machine with garbage. One that nears the limit waits for a collection.
+func roomMaker(shrinkCaches func()) func(bytes int64) {
+	return func(bytes int64) {
+		heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/gomemlimit:bytes"}}
+		metrics.Read(heap)
+		if limit := heap[1].Value.Uint64(); heap[0].Value.Uint64()+uint64(bytes) > limit-limit/8 {
+			shrinkCaches()
+			runtime.GC()
+		}
+	}
+}
+
 // nextCacheCut adds to cut what the live heap has too much, or subtracts what it has to spare. limit is the runtime's.
 func nextCacheCut(cut, live, limit int64) int64 {
 	return min(max(cut+live-(limit-limit/garbageDivisor), 0), limit)

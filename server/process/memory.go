@@ -59,6 +59,9 @@ type memoryShares struct {
 // largeLimit is the memory limit from which on operators may have a greater part of it: what the process needs in any case is small then.
 const largeLimit = 4 << 30
 
+// ceiling bounds the operators and the large values of all queries together. They may displace the caches.
+func (s memoryShares) ceiling() int64 { return max(s.stores, s.queries+s.stores/4) }
+
 // ownBytes is what a process needs without any data: its program, the placement driver, schema and statistics, connections.
 const ownBytes = 160 << 20
 

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/clock"
 	"github.com/scree-db/scree/internal/setting"
 	"github.com/scree-db/scree/server/node"
@@ -144,6 +145,7 @@ func (o *online) apply(list setting.Overrides) {
 	}
 	start, now := o.file.shares(o.startLimit), c.shares(o.limit)
 	o.cluster.Memory().SetLimit(now.queries)
+	o.cluster.Memory().SetCeiling(executor.Ceiling{Bytes: now.ceiling(), MakeRoom: roomMaker(o.cluster.MakeRoom)})
 	disabled, err := engine.ParseFastPaths(c.Storage.DisabledOptimizations)
 	if err != nil { // Check has refused such a file, and withOverrides such an override
 		o.log.Error("storage.disabled-optimizations is not applied", "err", err)
