@@ -152,7 +152,8 @@ func (s *sorted) spilledBound() uint64 {
 // rowsOf is how many rows take so many bytes, where total bytes are those of a number of rows: a batch of them.
 func rowsOf(bytes, total int64, rows int) int {
 	each := total/int64(max(rows, 1)) + 1
-	return int(min(max(bytes/each, 16), column.BatchSize))
+	least := min(max(frameBytes/each, 1), 16)
+	return int(min(max(bytes/each, least), column.BatchSize))
 }
 
 // fanIn is how many runs have a batch in memory at a time, each twice: packed and not, and perhaps the next one.
