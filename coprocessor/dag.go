@@ -53,6 +53,8 @@ type dagRun struct {
 	responseMemory int64
 	// withheld counts the operators that hold back scanned rows; see executor.Env.Withhold.
 	withheld atomic.Int32
+	// hasWideRows is set once it has joined a charge of Endpoint.wideRows.
+	hasWideRows atomic.Bool
 }
 
 // runDAG executes a DAG request, given the rows of its receivers or not. Rows go to sink, or into the response where that is nil.
@@ -85,8 +87,9 @@ func (r *dagRun) close() error {
 	for _, b := range r.received {
 		b.Close()
 	}
-	if r.responseMemory > 0 {
+	if r.env != nil {
 		r.env.Memory.Shrink(r.responseMemory)
+		r.releaseValues()
 	}
 	return errors.Join(err, r.closeReaders(), r.view.close())
 }
@@ -193,16 +196,20 @@ func (r *dagRun) newEnv(ctx context.Context) {
 		env      executor.Env
 		memory   executor.Memory
 		expr     expr.Context
+		buffers  expr.Buffers
 		warnings expr.Warnings
 		wasm     wasm.Env
 	})
 	all.memory.Init(r.e.opts.Memory, r.e.memoryMax.Load())
+	all.buffers.Init(all.memory.Values())
+	all.buffers.ChargeRowsTo(r)
 	all.warnings.Limit = int(min(r.dag.GetMaxWarningCount(), warningsMax))
 	all.wasm = r.e.wasmEnv(ctx, &all.memory)
 	all.expr = expr.Context{
 		Flags: r.dag.Flags, SQLMode: r.dag.GetSqlMode(), Location: r.location,
 		DivPrecisionIncrement: divPrecisionIncrement(r.dag), MaxAllowedPacket: r.dag.GetMaxAllowedPacket(),
 		Warnings: &all.warnings, Now: r.statementTime, Random: r.e.opts.Random, Err: ctx.Err, Wasm: &all.wasm, Memory: &all.memory,
+		Buffers: &all.buffers,
 	}
 	all.env = executor.Env{
 		Partial: true, Repeats: r.merges(), Memory: &all.memory, Spill: r.e.opts.Spill, Expr: &all.expr, Progress: r,

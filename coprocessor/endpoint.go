@@ -70,6 +70,7 @@ type Endpoint struct {
 	replicas *replicas.Manager // nil where there are no columns
 	quiet    unchangedRegions
 	holders  memoryHolders
+	wideRows wideRows
 	plans    planCache
 	wasm     wasm.Env // has the functions that all requests share
 	metrics

@@ -56,11 +56,13 @@ func (e *Endpoint) Partition(
 	if err != nil {
 		return nil, false, err
 	}
-	memory := e.opts.Memory.Query(e.memoryMax.Load())
+	memory, buffers := e.opts.Memory.Query(e.memoryMax.Load()), new(expr.Buffers)
+	buffers.Init(memory.Values())
+	defer buffers.Release()
 	env := &executor.Env{Expr: &expr.Context{
 		Flags: below.Flags, SQLMode: below.GetSqlMode(), Location: location, DivPrecisionIncrement: divPrecisionIncrement(below),
 		MaxAllowedPacket: below.GetMaxAllowedPacket(), Warnings: &expr.Warnings{}, Random: e.opts.Random, Now: e.opts.Now, Err: ctx.Err,
-		Wasm: new(e.wasmEnv(ctx, memory)), Memory: memory,
+		Wasm: new(e.wasmEnv(ctx, memory)), Memory: memory, Buffers: buffers,
 	}}
 	rows, err := executor.NewPartitioner(sender, env, func(i int, b executor.Batch) error {
 		sent = true
@@ -100,6 +102,7 @@ func (e *Endpoint) RunTask(
 			return nil, err
 		}
 		defer t.slot.Release()
+		defer t.releaseValues()
 		if err := t.open(receive); err != nil {
 			return nil, err
 		}

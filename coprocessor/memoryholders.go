@@ -42,7 +42,7 @@ func (h *memoryHolders) explain(e *value.Error, ts uint64, limit int64) *value.E
 	var others int64
 	for account, at := range h.accounts {
 		if at != ts {
-			others += account.Used()
+			others += account.Used() + account.Values().Used()
 		}
 	}
 	if others > limit/busyShare {

@@ -64,6 +64,7 @@ func (pool *DAGPool) Scan(
 	idle := pool.scans[e]
 	if s, ok := idle.Get().(*scan); ok && s.settings == x.Settings() {
 		s.reset(kv)
+		s.buffers = x.Buffers
 		return &pooledScan{s, idle}, nil
 	}
 	op, err := build(e, kv, x)
@@ -94,7 +95,7 @@ func (s *pooledScan) Close() error {
 	if idle == nil {
 		return nil
 	}
-	s.idle, s.kv = nil, nil
+	s.idle, s.kv, s.buffers = nil, nil, nil
 	err := s.scan.Close()
 	var size int64
 	for _, b := range s.out {

@@ -80,6 +80,7 @@ type scan struct {
 	size    int
 	sizeMax int
 	drained bool
+	buffers *expr.Buffers // is charged for wide rows
 
 	settings expr.Settings // of a scan in a DAGPool
 }
@@ -89,7 +90,7 @@ var _ ResumableScan = (*scan)(nil)
 // NewTableScan decodes record key-value pairs to the columns of scan. Handles may be int or common; missing columns take
 // default values; TIMESTAMPs become session time. A descending scan is the iterator's business.
 func NewTableScan(ts *tipb.TableScan, kv KVIterator, ctx *expr.Context) (ResumableScan, error) {
-	s, cols, err := newScan(ts.Columns, kv, batchRows(ctx))
+	s, cols, err := newScan(ts.Columns, kv, ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +105,7 @@ func NewTableScan(ts *tipb.TableScan, kv KVIterator, ctx *expr.Context) (Resumab
 // NewIndexScan decodes index entries to the columns of scan: the index's columns, then the handle, then virtual ones. See
 // NewTableScan for the rest.
 func NewIndexScan(is *tipb.IndexScan, kv KVIterator, ctx *expr.Context) (ResumableScan, error) {
-	s, cols, err := newScan(is.Columns, kv, batchRows(ctx))
+	s, cols, err := newScan(is.Columns, kv, ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -124,8 +125,8 @@ func NewIndexScan(is *tipb.IndexScan, kv KVIterator, ctx *expr.Context) (Resumab
 	return s, nil
 }
 
-func newScan(infos []*tipb.ColumnInfo, kv KVIterator, sizeMax int) (*scan, []row.Column, error) {
-	s := &scan{sizeMax: sizeMax, table: make([]bool, len(infos))}
+func newScan(infos []*tipb.ColumnInfo, kv KVIterator, ctx *expr.Context) (*scan, []row.Column, error) {
+	s := &scan{sizeMax: batchRows(ctx), buffers: ctx.Buffers, table: make([]bool, len(infos))}
 	s.reset(kv)
 	cols := make([]row.Column, len(infos))
 	for i, c := range infos {
@@ -205,6 +206,11 @@ func (s *scan) NextRows(ctx context.Context) (Batch, error) {
 	}
 	if s.rows.Len() == 0 {
 		return Batch{}, io.EOF
+	}
+	if bytes := s.rows.Bytes(); bytes > s.rows.Len()*expr.WideRow {
+		if err := s.buffers.CoverRows(bytes); err != nil {
+			return Batch{}, err
+		}
 	}
 	s.size = min(2*s.size, s.sizeMax)
 	clear(s.cols)

@@ -89,6 +89,9 @@ func (n *assignNode) eval(in *input) (*vec, error) {
 		return &n.view, nil
 	}
 	n.out.reset(column.KindOf(n.ft), in.n)
+	if err := n.ctx.cover(&n.out, v.bytesAt(in.rowset)); err != nil {
+		return nil, err
+	}
 	if err := n.convert(v, in.rowset); err != nil {
 		return nil, err
 	}

@@ -69,7 +69,11 @@ func (f *frame) endCast(i int) error {
 			out.setNull(i)
 			return f.ctx.rejected(packetTooLarge("cast_as_binary", f.ctx.packet()))
 		}
-		out.data = append(out.data, make([]byte, max(limit-len(s), 0))...)
+		padding := max(limit-len(s), 0)
+		if err := f.reserve(padding); err != nil {
+			return err
+		}
+		out.data = append(out.data, make([]byte, padding)...)
 	}
 	out.end(i)
 	return nil

@@ -24,6 +24,7 @@ func controlFunctions() functions {
 // condition is true. A branch without condition takes rows by its own value being not NULL (COALESCE) or takes all that
 // are left (ELSE). Rows that no branch takes are NULL.
 type choiceNode struct {
+	ctx      *Context
 	ft       *tipb.FieldType
 	branches []branch
 	partial  bool // rows may be left that no branch takes
@@ -44,7 +45,7 @@ type branch struct {
 
 // buildCase makes CASE WHEN c1 THEN v1 ... [ELSE v] and IF(c, v, else).
 func buildCase(s *callSite) (node, error) {
-	n := &choiceNode{ft: s.expr.FieldType}
+	n := &choiceNode{ctx: s.ctx, ft: s.expr.FieldType}
 	want := s.fn.result()
 	for k := 0; k < len(s.args); k += 2 {
 		b := branch{value: s.args[k]}
@@ -71,7 +72,7 @@ func buildCase(s *callSite) (node, error) {
 
 // buildCoalesce makes COALESCE and IFNULL.
 func buildCoalesce(s *callSite) (node, error) {
-	n := &choiceNode{ft: s.expr.FieldType}
+	n := &choiceNode{ctx: s.ctx, ft: s.expr.FieldType}
 	for _, a := range s.args {
 		n.branches = append(n.branches, branch{value: a, notNull: true})
 	}
@@ -176,7 +177,13 @@ func (n *choiceNode) settle(in *input, open []int32) error {
 		if k := n.choice[i]; k < 0 {
 			n.out.setNull(i)
 		} else {
-			n.out.copyRow(i, n.branches[k].got)
+			got := n.branches[k].got
+			if !got.null(i) {
+				if err := n.ctx.reserve(&n.out, len(got.str(i))); err != nil {
+					return err
+				}
+			}
+			n.out.copyRow(i, got)
 		}
 		if len(n.out.data) > maxBatchBytes {
 			return tooLarge()

@@ -119,11 +119,16 @@ func uncompressRow(f *frame, i int) error {
 	if err != nil {
 		return corrupt()
 	}
-	out, err := io.ReadAll(io.LimitReader(r, size+1))
-	if err != nil || int64(len(out)) > size {
+	const ratioMax = 1032 // of deflate, which bounds what a wrong length can reserve
+	room := int(min(size, ratioMax*int64(len(s)))) + bytes.MinRead
+	if err := f.reserve(room); err != nil {
+		return err
+	}
+	out := bytes.NewBuffer(f.out.data)
+	if n, err := out.ReadFrom(io.LimitReader(r, size+1)); err != nil || n > size {
 		return corrupt()
 	}
-	return f.put(i, out)
+	return f.putAppended(i, out.Bytes())
 }
 
 func uncompressedLengthRow(f *frame, i int) error {

@@ -38,11 +38,15 @@ func (e *UnsupportedError) Error() string { return "expression is not supported:
 // Compile checks and compiles e over input columns of the given types. Depth is bounded by MaxDepth; an unknown
 // signature is an *UnsupportedError.
 func Compile(e *tipb.Expr, input []*tipb.FieldType, ctx *Context) (Expr, error) {
+	if ctx == nil {
+		ctx = &Context{}
+	}
+	ctx.Buffers.recount()
 	root, err := compileNode(e, input, ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &program{root: root, guard: lifetime.NewGuard()}, nil
+	return &program{ctx: ctx, root: root, guard: lifetime.NewGuard()}, nil
 }
 
 // EvalConst evaluates an expression without columns to one row. Nothing changes the result later.
@@ -60,11 +64,20 @@ func (cc *compiler) evalConst() (arrow.Array, error) {
 	if cc.ctx == nil {
 		cc.ctx = &Context{}
 	}
+	cc.ctx.Buffers.recount()
 	root, err := cc.compile(cc.unfolded, 1)
 	if err != nil {
 		return nil, err
 	}
-	return (&program{root: root}).Eval(column.Batch{Rows: 1})
+	out, err := (&program{ctx: cc.ctx, root: root}).Eval(column.Batch{Rows: 1})
+	if err == nil && cc.ownConstants {
+		bytes := 0
+		if call, ok := root.(*callNode); ok {
+			bytes = call.res.charged.bytes
+		}
+		cc.ctx.Buffers.noteConstant(cc.unfolded, bytes)
+	}
+	return out, err
 }
 
 // Supported reports whether Compile knows the signature (for the planner's push-down and EXPLAIN).

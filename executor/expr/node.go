@@ -229,12 +229,26 @@ func (c *callNode) eval(in *input) (*vec, error) {
 		rows, none = c.unite(in.rowset)
 	}
 	if !none {
-		if err := c.run(&c.frame, rows); err != nil {
+		if err := c.compute(rows); err != nil {
 			return nil, err
 		}
 	}
 	c.res.finish(in.n)
 	return &c.res, nil
+}
+
+// compute runs the kernel, and charges for the strings that it returns.
+func (c *callNode) compute(rows rowset) error {
+	if c.kind != column.Bytes {
+		return c.run(&c.frame, rows)
+	}
+	if err := c.coverResult(rows); err != nil {
+		return err
+	}
+	if err := c.run(&c.frame, rows); err != nil {
+		return err
+	}
+	return c.ctx.cover(&c.res, 0)
 }
 
 // unite makes the result NULL wherever an argument is, and returns the rows that are left to compute. none tells that
@@ -311,6 +325,9 @@ func (p *pace) rest(k int) error {
 		return tooLarge()
 	}
 	p.next, p.bound = k+p.every, min(size+restBytes, maxBatchBytes)
+	if err := p.f.ctx.cover(p.f.out, 0); err != nil {
+		return err
+	}
 	return p.f.ctx.Ended()
 }
 
@@ -321,6 +338,7 @@ func tooLarge() error {
 // program is the exported face of a node.
 type program struct {
 	row  column.RowView // results of one row
+	ctx  *Context
 	root node
 	in   input
 	from Loader // see input
@@ -400,6 +418,9 @@ func (p *program) spread(v *vec, rows rowset) error {
 	}
 	p.flat.reset(v.kind, rows.n)
 	p.flat.scale = v.scale
+	if err := p.ctx.reserve(&p.flat, rows.len()*len(v.data)); err != nil {
+		return err
+	}
 	for k := range rows.len() {
 		p.flat.copyRow(rows.at(k), v)
 	}

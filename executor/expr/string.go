@@ -14,6 +14,7 @@ import (
 	"github.com/scree-db/scree/codec/assign"
 	"github.com/scree-db/scree/codec/charset"
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/internal/chartable"
 )
 
@@ -155,6 +156,9 @@ func concatRow(f *frame, i int) error {
 	if size > f.ctx.packet() {
 		return f.tooLong(i, "concat")
 	}
+	if err := f.reserve(size); err != nil {
+		return err
+	}
 	for _, a := range f.a {
 		f.out.data = append(f.out.data, a.str(i)...)
 	}
@@ -167,11 +171,19 @@ func concatWSRow(f *frame, i int) error {
 	if f.a[0].null(i) {
 		return f.setNull(i)
 	}
-	out := appendJoined(f.out.data, f.a[0].str(i), f.a[1:], i, 0)
-	if len(out)-len(f.out.data) > f.ctx.packet() {
+	size, parts := 0, 0
+	for _, a := range f.a[1:] {
+		if !a.null(i) {
+			size, parts = size+len(a.str(i)), parts+1
+		}
+	}
+	if size += max(parts-1, 0) * len(f.a[0].str(i)); size > f.ctx.packet() {
 		return f.tooLong(i, "concat_ws")
 	}
-	return f.putAppended(i, out)
+	if err := f.reserve(size); err != nil {
+		return err
+	}
+	return f.putAppended(i, appendJoined(f.out.data, f.a[0].str(i), f.a[1:], i, 0))
 }
 
 // makeSetRow joins the strings whose bit is set; NULL strings are left out.
@@ -248,7 +260,20 @@ func translation(appendOne func(dst []byte, r rune) []byte) func(dst, s []byte) 
 	table := sync.OnceValue(func() *chartable.Table {
 		return chartable.New(func(dst []byte, r rune) ([]byte, bool) { return appendOne(dst, r), true })
 	})
-	return func(dst, s []byte) []byte { return table().Translate(dst, s, appendOne) }
+	return func(dst, s []byte) []byte {
+		const piece = 4 << 10 // a table makes room for twice what it is given
+		if len(s) > charge.Free {
+			dst = slices.Grow(dst, len(s)+2*charge.Free)
+		}
+		for len(s) > charge.Free {
+			n := piece
+			for n < piece+utf8.UTFMax && !utf8.RuneStart(s[n]) {
+				n++
+			}
+			dst, s = table().Translate(dst, s[:n], appendOne), s[n:]
+		}
+		return table().Translate(dst, s, appendOne)
+	}
 }
 
 // Directions of Trim3Args.
@@ -278,8 +303,14 @@ func replaceRow(f *frame, i int) error {
 	if len(from) == 0 {
 		return f.put(i, s)
 	}
-	if len(to) > len(from) && len(s)+countOf(s, from)*(len(to)-len(from)) > f.ctx.packet() {
-		return f.tooLong(i, "replace")
+	size := len(s)
+	if len(to) > len(from) {
+		if size += countOf(s, from) * (len(to) - len(from)); size > f.ctx.packet() {
+			return f.tooLong(i, "replace")
+		}
+	}
+	if err := f.reserve(size); err != nil {
+		return err
 	}
 	out := f.out.data
 	for at := indexOf(s, from); at >= 0; at = indexOf(s, from) {
@@ -325,6 +356,9 @@ func repeatRow(f *frame, i int) error {
 	if len(f.out.data)+len(s)*n > maxBatchBytes {
 		return tooLarge()
 	}
+	if err := f.reserve(len(s) * n); err != nil {
+		return err
+	}
 	return f.putAppended(i, appendRepeated(f.out.data, s, n))
 }
 
@@ -343,6 +377,9 @@ func spaceRow(f *frame, i int) error {
 	n := f.count(0, i)
 	if n > f.ctx.packet() {
 		return f.tooLong(i, "space")
+	}
+	if err := f.reserve(n); err != nil {
+		return err
 	}
 	return f.putAppended(i, appendRepeated(f.out.data, []byte(" "), n))
 }

@@ -21,6 +21,9 @@ func appendHex(dst, s []byte) []byte {
 }
 
 func hexRow(f *frame, i int) error {
+	if err := f.reserve(2 * len(f.a[0].str(i))); err != nil {
+		return err
+	}
 	return f.putAppended(i, appendHex(f.out.data, f.a[0].str(i)))
 }
 
@@ -61,6 +64,9 @@ func toBase64Row(f *frame, i int) error {
 	size := base64.StdEncoding.EncodedLen(len(s))
 	if size += size / base64Line; size > f.ctx.packet() {
 		return f.tooLong(i, "to_base64")
+	}
+	if err := f.reserve(size); err != nil {
+		return err
 	}
 	for from := 0; from < len(s); from += base64Line / 4 * 3 {
 		if from > 0 {

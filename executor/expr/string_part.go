@@ -114,6 +114,9 @@ func padRow(left bool) func(binary bool) rowFn {
 			if want*width > f.ctx.packet() {
 				return f.tooLong(i, "pad")
 			}
+			if err := f.reserve(len(s) + ((want-have)/max(runes(pad, binary), 1)+1)*len(pad)); err != nil {
+				return err
+			}
 			if left {
 				return f.putAppended(i, append(appendPad(f.out.data, pad, want-have, binary), s...))
 			}

@@ -88,6 +88,9 @@ func exportSetRow(f *frame, i int) error {
 	if (len(on)+len(off)+len(sep))*64 > f.ctx.packet() {
 		return f.tooLong(i, "export_set")
 	}
+	if err := f.reserve(int(count) * (max(len(on), len(off)) + len(sep))); err != nil {
+		return err
+	}
 	for k := range count {
 		if k > 0 {
 			f.out.data = append(f.out.data, sep...)

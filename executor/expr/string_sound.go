@@ -75,6 +75,9 @@ func bindWeightString(f *frame) (kernel, error) {
 		if c.PadSpace() && c.CaseInsensitive() { // AppendKey drops trailing spaces
 			missing += trailingSpaces(s)
 		}
+		if err := f.reserve(len(space) * (len(s) + missing)); err != nil {
+			return err
+		}
 		return f.putAppended(i, appendRepeated(weights(f.out.data, s), space, missing))
 	}), nil
 }

@@ -134,6 +134,10 @@ func strToDateRow(f *frame, i int) error {
 func bindConvertTZ(*frame) (kernel, error) {
 	zones := map[string]*time.Location{}
 	named := func(f *frame, name []byte) *time.Location {
+		const nameMax = 256
+		if len(name) > nameMax {
+			return nil
+		}
 		loc, known := zones[string(name)]
 		if !known {
 			loc = f.zoneNamed(name)

@@ -31,6 +31,8 @@ type vec struct {
 	data []byte
 	next int // first row of a Bytes result whose end is not yet in offs
 
+	charged bufferCharge // for data, of a result
+
 	valid []byte // bit 1 = not NULL; nil: no NULLs
 	bits  []byte // memory for valid, of a result
 }

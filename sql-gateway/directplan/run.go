@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/executor/dagjson"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
 	"github.com/scree-db/scree/sql-gateway/meta/schema"
 	"github.com/scree-db/scree/sql-gateway/planner/exec"
@@ -22,14 +23,18 @@ const warningsMax = 64
 
 // Open starts the query.
 func (q *Query) Open(ctx context.Context) (op executor.Operator, err error) {
+	buffers := new(expr.Buffers)
+	buffers.Init(q.opts.Memory.Values())
+	q.env.Expr.Buffers = buffers
 	err = executor.Guarded(func() error {
 		op, err = q.plan.Open(ctx, runtime{q})
 		return err
 	})
 	if err != nil {
+		buffers.Release()
 		return nil, err
 	}
-	return &result{Operator: op, q: q}, nil
+	return &result{Operator: op, q: q, buffers: buffers}, nil
 }
 
 // Warnings returns the first warnings of the query so far, and how many there were.
@@ -41,7 +46,13 @@ func (q *Query) Warnings() (first []*tipb.Error, count int) {
 // result ends with an error instead of io.EOF if the rows that it read may have been deleted meanwhile.
 type result struct {
 	executor.Operator
-	q *Query
+	q       *Query
+	buffers *expr.Buffers
+}
+
+func (r *result) Close() error {
+	defer r.buffers.Release()
+	return r.Operator.Close()
 }
 
 func (r *result) Next(ctx context.Context) (b executor.Batch, err error) {

@@ -75,7 +75,7 @@ func (e *execution) retryWithMemory(err error) (bool, error) {
 	if err == nil || !executor.IsMemoryContention(err) || e.admission.irreversible.Load() {
 		return false, err
 	}
-	refusal := admission.Refusal{Peak: e.env.Memory.Peak(), StoreBusy: executor.IsStoreBusy(err), HoldsLocks: e.s.txn.Underway()}
+	refusal := admission.Refusal{Peak: e.env.Memory.Demand(), StoreBusy: executor.IsStoreBusy(err), HoldsLocks: e.s.txn.Underway()}
 	again, waitErr := e.admission.ticket.Retry(e.ctx, refusal, e.s.process.SetWaitingForMemory)
 	if waitErr != nil {
 		return false, waitErr

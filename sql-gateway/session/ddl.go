@@ -131,6 +131,7 @@ func (c schemaChange) Insert(i ddl.Insert) (wire.OK, error) {
 	st := &statement{node: i.InsertStmt, text: c.text, params: c.params, effect: effect.WritesRows}
 	st.prepared, st.inProgram = c.prepared, c.inProgram // for the types of the markers
 	e := c.s.newExecution(c.ctx, st, c.m, c.w, c.attempt)
+	e.expr.Buffers = &c.m.buffers
 	e.unlisted, e.fillsNewTable = i.Unlisted, i.Unpublished
 	if i.KeepZero {
 		e.expr.SQLMode |= uint64(mysql.ModeNoAutoValueOnZero)

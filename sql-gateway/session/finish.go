@@ -11,6 +11,7 @@ import (
 
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/sql-gateway/cluster/liveness"
 	"github.com/scree-db/scree/sql-gateway/kv/kvutil"
 	"github.com/scree-db/scree/sql-gateway/kv/transaction"
@@ -80,7 +81,7 @@ func (e *execution) discardReturning(err error) error {
 // replace the result set instead of interrupting it.
 func (e *execution) send(res *result) (err error) {
 	defer func() { err = errors.Join(err, res.rows.Close()) }()
-	b, err := res.rows.Next(e.ctx)
+	b, err := e.nextToSend(res)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
@@ -91,7 +92,7 @@ func (e *execution) send(res *result) (err error) {
 	if err := e.w.Columns(res.columns); err != nil {
 		return err
 	}
-	for ; err == nil; b, err = res.rows.Next(e.ctx) {
+	for ; err == nil; b, err = e.nextToSend(res) {
 		e.admission.setPaused(true)
 		span := e.enterSending(b)
 		err := e.w.Rows(b)
@@ -113,6 +114,18 @@ func (e *execution) send(res *result) (err error) {
 	e.m.rows = e.w.Sent
 	e.collectLastWarnings()
 	return e.w.End(e.s.warningCount())
+}
+
+// nextToSend returns the next batch of a result. It charges wide rows, which a slow client may hold for long.
+func (e *execution) nextToSend(res *result) (column.Batch, error) {
+	b, err := res.rows.Next(e.ctx)
+	if err != nil || e.returning != nil { // those rows may be committed already
+		return b, err
+	}
+	if bytes := int(column.Size(b)); bytes > b.Rows*expr.WideRow {
+		err = e.expr.Buffers.CoverRows(bytes)
+	}
+	return b, err
 }
 
 // confirmLease checks that the rows of a result were read under the session's locks. Those of a RETURNING clause may be committed

@@ -8,6 +8,7 @@ import (
 	"github.com/pingcap/tidb/pkg/parser/ast"
 
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/expr"
 	"github.com/scree-db/scree/internal/waits"
 	"github.com/scree-db/scree/sql-gateway/connections"
 	"github.com/scree-db/scree/sql-gateway/exec/binding"
@@ -24,6 +25,7 @@ import (
 // measurement collects the statistics of a running statement for package insight. It belongs to the session's goroutine, except
 // that store requests update tally and other sessions read memory.
 type measurement struct {
+	buffers  expr.Buffers // of the running attempt
 	begin    time.Time
 	compile  time.Duration
 	startTS  uint64

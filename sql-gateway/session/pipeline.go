@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 
+	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/sql-gateway/parse/dialect"
 	"github.com/scree-db/scree/sql-gateway/parse/effect"
 	"github.com/scree-db/scree/sql-gateway/parse/program"
 	"github.com/scree-db/scree/sql-gateway/parse/redact"
@@ -122,6 +124,9 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 			e.allowReoptimization()
 		}
 		err := e.runAttempt()
+		if err != nil {
+			e.resultRoom.Reset() // its operators keep buffers, which must not wait with the statement
+		}
 		if e.cleanup != nil { // the client's next change could time out on the remaining locks
 			e.cleanup.Await(ctx)
 		}
@@ -150,6 +155,8 @@ func (s *Session) runAttempts(ctx context.Context, st *statement, m *measurement
 
 // runAttempt runs the steps that a retry repeats.
 func (e *execution) runAttempt() error {
+	e.chargeBuffers()
+	defer e.m.buffers.Release()
 	res, err := e.runOrUndo()
 	if err != nil {
 		return err
@@ -157,6 +164,21 @@ func (e *execution) runAttempt() error {
 	e.admission.setPaused(true) // a commit may wait for locks
 	defer e.admission.setPaused(false)
 	return e.commitAndReply(res)
+}
+
+// chargeBuffers makes the attempt's expressions charge their long results. The caller releases m.buffers.
+func (e *execution) chargeBuffers() {
+	e.m.buffers.Init(e.memory.Values())
+	e.m.buffers.ChargeRows(e.memory.Values().Ceiling() / 5 * 3) // the rest is left to smaller values
+	e.expr.Buffers = &e.m.buffers
+}
+
+func computesOnce(node ast.StmtNode) bool {
+	switch node.(type) {
+	case *ast.DoStmt, *dialect.SetStmt:
+		return true
+	}
+	return false
 }
 
 // runOrUndo runs the statement through its last row, and undoes it if it fails. A panic fails only the statement.
@@ -175,7 +197,9 @@ func (e *execution) runSteps() (*result, error) {
 	if err := e.begin(); err != nil {
 		return nil, err
 	}
+	e.m.buffers.KeepConstants(true)
 	p, err := e.plan()
+	e.m.buffers.KeepConstants(computesOnce(e.node)) // other statements fold values for each row
 	if err == nil && (p == nil || !p.Locks) {
 		err = e.s.txn.Settle(e.ctx, &e.reads.Access)
 	}

@@ -209,8 +209,12 @@ func (h *programHost) Evaluate(
 		return v, err
 	}
 	st := &statement{node: doStmt(q.Expr), text: q.Text, params: programParams(args), inProgram: true}
-	for m := new(measurement); ; {
+	m := new(measurement)
+	defer m.buffers.Release()
+	for {
 		e := s.newExecution(ctx, st, m, nil, 1)
+		m.buffers.Release()
+		e.chargeBuffers()
 		if assigned {
 			e.assignResult()
 		}

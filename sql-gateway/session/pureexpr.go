@@ -26,6 +26,7 @@ type pureExpr struct {
 	ctx      expr.Context
 	warnings expr.Warnings
 	memory   executor.Memory
+	buffers  expr.Buffers
 	argumentExpr
 }
 
@@ -62,7 +63,7 @@ func (h *programHost) evalPure(q *program.SQL, args []interpreter.Value, assigne
 			e.assignResult()
 		}
 		k = &pureExpr{settings: settings, ctx: e.expr, warnings: expr.Warnings{Limit: maxWarnings}}
-		k.ctx.Warnings, k.ctx.Memory = &k.warnings, &k.memory
+		k.ctx.Warnings, k.ctx.Memory, k.ctx.Buffers = &k.warnings, &k.memory, &k.buffers
 		var err error
 		if k.argumentExpr, err = compileOverArguments(e.planContext(), q.Expr, args, &k.ctx); err != nil {
 			return interpreter.Value{}, err
@@ -70,6 +71,8 @@ func (h *programHost) evalPure(q *program.SQL, args []interpreter.Value, assigne
 		q.Kept = k
 	}
 	s.initMemory(&k.memory)
+	k.buffers.Init(k.memory.Values())
+	defer k.buffers.Release()
 	k.ctx.Err = s.errFunc(h.ctx)
 	arr, err := k.eval(args)
 	if err != nil {

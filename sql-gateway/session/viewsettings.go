@@ -75,6 +75,7 @@ func (v statementViews) DefinitionContext(view *schema.Table) *bind.Context {
 	}
 	own.m, own.env.Memory, own.readsViews = e.m, e.env.Memory, e.readsViews
 	own.reads.Tally, own.reads.StartTS, own.reads.Mode, own.reads.Views = e.reads.Tally, e.reads.StartTS, e.reads.Mode, e.viewReads()
+	own.expr.Buffers = e.expr.Buffers
 	applyViewSettings(&own.expr, view)
 	own.now = e.now.In(own.expr.Location)
 	c := own.planContext()
