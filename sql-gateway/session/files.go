@@ -43,7 +43,7 @@ func (f statementFiles) Describe(function string, patterns []string, options []f
 		warn := func(message string) { e.expr.Warnings.Add(value.Errorf(mysql.ErrUnknown, "%s", message)) }
 		typing := &e.m.fileTypes().Typing
 		typing.Whole = typing.Whole || e.imports != nil // it may commit rows before it has read all
-		e.files = &filetable.Finder{Context: e.ctx, Access: e.s.gw.Files, Warn: warn, Typing: typing}
+		e.files = &filetable.Finder{Context: e.ctx, Access: e.s.gw.Files, Memory: e.env.Memory, Warn: warn, Typing: typing}
 	}
 	return f.e.files.Describe(function, patterns, options)
 }

@@ -79,6 +79,9 @@ func (c *change) serverFile(stmt *ast.LoadDataStmt) (res *dml.Result, err error)
 	}
 	defer func() { err = errors.Join(err, done()) }()
 	if c.importing != nil {
+		for i := range files {
+			files[i].Memory = c.execution.env.Memory.Values()
+		}
 		return c.importing.Load(c.ctx, stmt, files, c.loadFile, c.s.groups.running.Load().Yield)
 	}
 	if len(files) != 1 {

@@ -15,6 +15,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 // The first bytes of the two formats.
@@ -25,6 +27,8 @@ const (
 
 const (
 	metadataMax = 64 << 20
+	// metadataCopies is the memory of decoded metadata, as a multiple of its size.
+	metadataCopies = 6
 	// memoryMax bounds a record batch.
 	memoryMax = 1 << 30
 )
@@ -62,8 +66,8 @@ func (r *Reader) Next() (batch arrow.Record, err error) {
 func Guard(fn func() error) (err error) {
 	defer func() {
 		cause := recover()
-		if failure, ok := cause.(error); ok && errors.Is(failure, errMemory) {
-			err = errMemory
+		if failure, ok := cause.(refusal); ok {
+			err = failure.error
 		} else if cause != nil {
 			err = fmt.Errorf("%w: %v", ErrDamaged, cause)
 		}
@@ -71,11 +75,12 @@ func Guard(fn func() error) (err error) {
 	return fn()
 }
 
-// OpenFile opens the file format, whose footer has the schema and the positions of the batches.
-func OpenFile(in io.ReaderAt, size int64) (*Reader, error) {
+// OpenFile opens the file format, whose footer has the schema and the positions of the batches. It charges held for them.
+func OpenFile(in io.ReaderAt, size int64, held *charge.Held) (*Reader, error) {
+	mem := &allocator{held: held}
 	const tailSize, magicSize, blockSize = 10, 6, 24
 	const footerSchema, footerDictionaries, footerBatches = 1, 2, 3
-	tail, err := readMetadata(io.NewSectionReader(in, max(size-tailSize, 0), tailSize), tailSize)
+	tail, err := mem.readMetadata(io.NewSectionReader(in, max(size-tailSize, 0), tailSize), tailSize)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +88,7 @@ func OpenFile(in io.ReaderAt, size int64) (*Reader, error) {
 	if string(tail[tailSize-magicSize:]) != FileMagic[:magicSize] || length > size-tailSize {
 		return nil, errTruncated
 	}
-	footer, err := readMetadata(io.NewSectionReader(in, size-tailSize-length, length), length)
+	footer, err := mem.readMetadata(io.NewSectionReader(in, size-tailSize-length, length), length)
 	if err != nil {
 		return nil, err
 	}
@@ -96,12 +101,12 @@ func OpenFile(in io.ReaderAt, size int64) (*Reader, error) {
 		return nil, err
 	}
 	for ; len(dictionaries) > 0; dictionaries = dictionaries[blockSize:] {
-		if err := checkBlock(in, dictionaries); err != nil {
+		if err := checkBlock(in, mem, dictionaries); err != nil {
 			return nil, err
 		}
 	}
 	return r, Guard(func() error {
-		file, err := ipc.NewFileReader(io.NewSectionReader(in, 0, size), ipc.WithAllocator(new(allocator)))
+		file, err := ipc.NewFileReader(io.NewSectionReader(in, 0, size), ipc.WithAllocator(mem))
 		if err != nil {
 			return err
 		}
@@ -109,7 +114,7 @@ func OpenFile(in io.ReaderAt, size int64) (*Reader, error) {
 			if len(batches) == 0 {
 				return nil, io.EOF
 			}
-			if err := checkBlock(in, batches); err != nil {
+			if err := checkBlock(in, mem, batches); err != nil {
 				return nil, err
 			}
 			batches = batches[blockSize:]
@@ -121,9 +126,9 @@ func OpenFile(in io.ReaderAt, size int64) (*Reader, error) {
 }
 
 // checkBlock checks the message that the struct Block of a footer refers to.
-func checkBlock(in io.ReaderAt, block []byte) error {
+func checkBlock(in io.ReaderAt, mem *allocator, block []byte) error {
 	offset, length := int64(binary.LittleEndian.Uint64(block)), int64(binary.LittleEndian.Uint32(block[8:]))
-	message, err := readMetadata(io.NewSectionReader(in, offset, length), length)
+	message, err := mem.readMetadata(io.NewSectionReader(in, offset, length), length)
 	if err != nil {
 		return err
 	}
@@ -159,9 +164,40 @@ func checkMessage(message []byte) (body int64, fields []Field, err error) {
 	return body, fields, err
 }
 
-func readMetadata(in io.Reader, length int64) ([]byte, error) {
+// DecompressedSize returns what the buffers of a message claim to have after their decompression, or 0 if they are not compressed.
+func DecompressedSize(message, body []byte) (size int) {
+	const dictionaryData, batchBuffers, batchCompression, bufferSize, claimMax = 1, 2, 3, 16, 1 << 40
+	var buffers []byte
+	_ = decode(message, func(root flatTable) { // the reader of a damaged message reports it
+		batch := root.table(messageHeader)
+		switch ipc.MessageType(root.GetByteSlot(4+2*messageType, 0)) {
+		case ipc.MessageDictionaryBatch:
+			batch = batch.table(dictionaryData)
+		case ipc.MessageRecordBatch:
+		default:
+			return
+		}
+		if batch.offset(batchCompression) != 0 {
+			buffers = batch.vector(batchBuffers, bufferSize)
+		}
+	})
+	for ; len(buffers) > 0; buffers = buffers[bufferSize:] {
+		at, length := binary.LittleEndian.Uint64(buffers), binary.LittleEndian.Uint64(buffers[8:])
+		if length >= 8 && at <= uint64(len(body)) && uint64(len(body))-at >= 8 {
+			claim := max(int64(binary.LittleEndian.Uint64(body[at:])), 0) // -1 marks a buffer that is not compressed
+			size = min(size+int(min(claim, claimMax)), claimMax)
+		}
+	}
+	return size
+}
+
+func (a *allocator) readMetadata(in io.Reader, length int64) ([]byte, error) {
 	if length > metadataMax {
 		return nil, fmt.Errorf("more than %d MiB of Arrow metadata are not supported", metadataMax>>20)
+	}
+	a.metadata = max(a.metadata, metadataCopies*int(length))
+	if err := a.held.Cover(a.used + a.metadata); err != nil {
+		return nil, err
 	}
 	data := make([]byte, length)
 	_, err := io.ReadFull(in, data)
@@ -176,9 +212,9 @@ func unlessEOF(err error) error {
 	return err
 }
 
-// OpenStream opens the streaming format.
-func OpenStream(in io.Reader) (*Reader, error) {
-	r, mem := new(Reader), new(allocator)
+// OpenStream opens the streaming format. It charges held for the batches.
+func OpenStream(in io.Reader, held *charge.Held) (*Reader, error) {
+	r, mem := new(Reader), &allocator{held: held}
 	messages := &messageReader{in: in, mem: mem}
 	return r, Guard(func() error {
 		stream, err := ipc.NewReaderFromMessageReader(messages, ipc.WithAllocator(mem))
@@ -224,7 +260,7 @@ func (m *messageReader) Message() (*ipc.Message, error) {
 		}
 		return nil, fmt.Errorf("%w: data follows the end of its stream", ErrDamaged)
 	}
-	message, err := readMetadata(m.in, length)
+	message, err := m.mem.readMetadata(m.in, length)
 	if err != nil {
 		return nil, err
 	}
@@ -253,14 +289,25 @@ func (m *messageReader) Release() {
 	}
 }
 
-// allocator panics with errMemory at the limit. The library holds a message beside the arrays that it has copied from it, and
+// allocator panics with a refusal at the limit. The library holds a message beside the arrays that it has copied from it, and
 // the previous batch beside the next.
-type allocator struct{ used int }
+type allocator struct {
+	held           *charge.Held
+	used, metadata int
+}
+
+// refusal is the panic of an allocator.
+type refusal struct{ error }
+
+func (r refusal) Unwrap() error { return r.error }
 
 // Allocate implements memory.Allocator.
 func (a *allocator) Allocate(size int) []byte {
 	if size < 0 || size > memoryMax || a.used+size > 3*memoryMax {
-		panic(errMemory)
+		panic(refusal{errMemory})
+	}
+	if err := a.held.Cover(a.used + size + a.metadata); err != nil {
+		panic(refusal{err})
 	}
 	a.used += size
 	return memory.DefaultAllocator.Allocate(size)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 // Magic begins and ends a Parquet file.
@@ -60,8 +62,11 @@ type Node struct {
 // Is reports whether the node has the given repetition type.
 func (n *Node) Is(t format.FieldRepetitionType) bool { return n.RepetitionType.V == t }
 
-// Open reads the metadata of a file.
-func Open(r io.ReaderAt, size int64) (*File, error) {
+// footerCopies is the memory of decoded metadata, as a multiple of its size in the file.
+const footerCopies = 6
+
+// Open reads the metadata of a file, which it charges to held.
+func Open(r io.ReaderAt, size int64, held *charge.Held) (*File, error) {
 	var tail [8]byte
 	if size < int64(len(tail)+len(Magic)) {
 		return nil, damaged("it is truncated")
@@ -75,6 +80,9 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 	}
 	if length > footerMax {
 		return nil, fmt.Errorf("more than %d MiB of Parquet metadata are not supported", footerMax>>20)
+	}
+	if err := held.Cover(footerCopies * int(length)); err != nil {
+		return nil, err
 	}
 	footer := make([]byte, length)
 	if _, err := r.ReadAt(footer, size-int64(len(tail))-length); err != nil {
@@ -181,8 +189,11 @@ func (n *Node) width() int {
 
 // Rows calls fn for each row. fn must advance every column past the row's values. The columns are in the order of the schema's
 // leaves.
-func (f *File) Rows(fn func(columns []*Column) error) error {
-	var pages Pages
+// It charges the pages to account, which may be nil.
+func (f *File) Rows(account charge.Account, fn func(columns []*Column) error) error {
+	memory := &unpooled{held: charge.Held{Account: account}}
+	defer memory.held.Release()
+	pages := Pages{Memory: memory}
 	defer pages.Close()
 	for g := range f.groups {
 		group, err := f.Group(g)

@@ -8,6 +8,8 @@ import (
 	"io"
 
 	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 // Pages has what the columns of one row group share: their decompressors and the account of their memory. The zero value is ready
@@ -28,6 +30,23 @@ type Memory interface {
 	// Get returns n bytes with any content, and Put takes them back. Neither charges them.
 	Get(n int) []byte
 	Put(buffer []byte)
+}
+
+// unpooled is a Memory that keeps its highest charge, and no buffers.
+type unpooled struct {
+	held  charge.Held
+	inUse int
+}
+
+func (*unpooled) Get(n int) []byte { return make([]byte, n) }
+func (*unpooled) Put([]byte)       {}
+
+func (u *unpooled) Charge(n int) error {
+	err := u.held.Cover(u.inUse + n)
+	if err == nil {
+		u.inUse += n
+	}
+	return err
 }
 
 // Hold accounts for memory that is kept until Reset.

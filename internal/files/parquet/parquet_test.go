@@ -16,6 +16,8 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 	"github.com/pierrec/lz4/v4"
 	"github.com/stretchr/testify/require"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 // row has a column for each encoding.
@@ -71,11 +73,11 @@ var errEnough = errors.New("enough rows")
 
 // read returns the first entry of each column for up to 10,000 rows.
 func read(data []byte) (rows [][][]byte, err error) {
-	f, err := Open(bytes.NewReader(data), int64(len(data)))
+	f, err := Open(bytes.NewReader(data), int64(len(data)), new(charge.Held))
 	if err != nil {
 		return nil, err
 	}
-	err = f.Rows(func(columns []*Column) error {
+	err = f.Rows(nil, func(columns []*Column) error {
 		var values [][]byte
 		for _, c := range columns {
 			values = append(values, bytes.Clone(c.Value))
@@ -185,7 +187,7 @@ func FuzzValues(f *testing.F) {
 func TestConcatenatedFilesAreRefused(t *testing.T) {
 	one := write(t, randomRows(3), &writer.Uncompressed, 2)
 	two := bytes.Repeat(one, 2)
-	_, err := Open(bytes.NewReader(two), int64(len(two)))
+	_, err := Open(bytes.NewReader(two), int64(len(two)), new(charge.Held))
 	require.ErrorIs(t, err, errConcatenated)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/pingcap/tipb/go-tipb"
 
 	"github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/files/objectstore"
 	"github.com/scree-db/scree/sql-gateway/exec/serverfiles"
 	"github.com/scree-db/scree/sql-gateway/files/filescan"
@@ -28,6 +29,7 @@ import (
 type Finder struct {
 	Context context.Context
 	Access  serverfiles.Access
+	Memory  *executor.Memory
 	Warn    func(message string)
 	Typing  *filescan.Typing
 	// Failed is set once Describe has returned an error, and Guessed once it has guessed columns from a sample.
@@ -64,7 +66,9 @@ func (f *Finder) find(function string, patterns []string, options []filescan.Opt
 	if !ok {
 		return nil, sqlerr.NotSupported("%s", function)
 	}
-	t, err := f.Typing.Describe(f.Context, accessOf(f.Access), format, patterns, options)
+	access := accessOf(f.Access)
+	access.Memory = f.Memory
+	t, err := f.Typing.Describe(f.Context, access, format, patterns, options)
 	if err != nil {
 		return nil, clientError(function, location(patterns), err)
 	}

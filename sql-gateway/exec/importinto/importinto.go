@@ -6,12 +6,14 @@ package importinto
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/sql-gateway/exec/dml"
 	"github.com/scree-db/scree/sql-gateway/files/tabular"
 	"github.com/scree-db/scree/sql-gateway/meta/catalog"
@@ -100,7 +102,9 @@ func (i *Import) Load(
 		_ = yield(ctx) // it fails only if the context ends, which also fails the read
 	}
 	found, err := tabular.Survey(ctx, files, o)
-	if err != nil {
+	if refusal, ok := errors.AsType[*value.Error](err); ok && refusal.Code == value.CodeMemoryQuota {
+		return nil, refusal
+	} else if err != nil {
 		return nil, sqlerr.Errorf(mysql.ErrUnknown, "%s", err)
 	}
 	for _, finding := range found.Warnings() {

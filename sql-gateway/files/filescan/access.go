@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/scree-db/scree/executor"
 	"github.com/scree-db/scree/internal/files/objectstore"
 )
 
@@ -20,6 +21,8 @@ type Access struct {
 	Dir   string
 	// Open opens the s3:// URL of a bucket. Its errors are passed on.
 	Open func(location string) (objectstore.Store, error)
+	// Memory is charged by Describe, and may be nil. A scan charges the memory of its operators.
+	Memory *executor.Memory
 }
 
 // Causes of errors.
@@ -50,6 +53,7 @@ const (
 type opener struct {
 	access   Access
 	counters *Counters
+	memory   *readMemory
 	requests chan struct{} // has an element for each read in progress
 
 	mu        sync.Mutex
@@ -60,7 +64,7 @@ type opener struct {
 func newOpener(a Access, locations []string, c *Counters) *opener {
 	return &opener{
 		access: a, counters: c, requests: make(chan struct{}, requestsMax),
-		locations: locations, buckets: make(map[int]objectstore.Versioned),
+		memory: newReadMemory(a.Memory, splitsWidth), locations: locations, buckets: make(map[int]objectstore.Versioned),
 	}
 }
 

@@ -25,9 +25,10 @@ func (s *groupScan) newColumn(col int) (parquetColumn, error) {
 	case n == nil:
 		return &counterColumn{scan: s, builder: b, first: schema.Index.Start, step: schema.Index.Step, decoder: d}, nil
 	case !flat:
-		return &nestedColumn{scan: s, builder: b, node: n, cells: schema.Cells(k, d)}, nil
+		memory := &fileMemory{of: r.opener.memory, awaitTurn: func() error { return nil }} // a scan must not block
+		return &nestedColumn{scan: s, builder: b, node: n, cells: schema.Cells(k, d, memory)}, nil
 	default:
-		c := &flatColumn{scan: s, builder: b, node: n, cells: schema.Cells(k, d)}
+		c := &flatColumn{scan: s, builder: b, node: n, cells: schema.Cells(k, d, nil)}
 		if !r.inUTC(col) {
 			c.kernel = schema.Kernel(k, b.Type, r.location, r.Columns[col].Origin.Rule.Narrow)
 		} else if schema.HasZone(k) {
@@ -76,6 +77,7 @@ type nestedColumn struct {
 func (c *nestedColumn) open() { c.leaves, c.next, c.held = nil, 0, 0 }
 
 func (c *nestedColumn) load(sel []int32, _ bool) (_ arrow.Array, err error) {
+	defer c.cells.Release()
 	s, b := c.scan, c.builder
 	if c.leaves == nil {
 		c.leaves = make([]*parquet.Column, c.node.End)

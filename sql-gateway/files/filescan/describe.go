@@ -98,6 +98,7 @@ func (ty *Typing) Describe(ctx context.Context, a Access, f Format, patterns []s
 		return nil, errors.New("the list of files is empty")
 	}
 	l := lister{opener: newOpener(a, nil, new(Counters))}
+	defer l.opener.memory.release()
 	for _, pattern := range patterns {
 		if err := l.add(ctx, pattern); err != nil {
 			return nil, err

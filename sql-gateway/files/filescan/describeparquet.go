@@ -13,6 +13,7 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor/zonemap"
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/internal/files/parquet"
 	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
@@ -43,7 +44,9 @@ func (o *opener) readFooter(ctx context.Context, f *File, s *settings) (*footer,
 	if r.tail = tail; !strings.HasSuffix(string(tail[max(len(tail)-len(parquet.Magic), 0):]), parquet.Magic) {
 		return nil, fmt.Errorf("%s is not a Parquet file, or is truncated or encrypted", f.Path)
 	}
-	file, err := parquet.Open(r, f.Size)
+	held := charge.Held{Account: &fileMemory{of: o.memory}}
+	defer held.Release()
+	file, err := parquet.Open(r, f.Size, &held)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Path, err)
 	}

@@ -95,6 +95,7 @@ type query struct {
 	above    func(child *tipb.Executor) *tipb.Executor
 	other    executor.Operator // its second leaf
 	location *time.Location
+	memory   *executor.Memory // nil: one with memoryLimit
 
 	workers, stores, pieceBytes, memoryLimit int
 	rangeBytes, partMax                      int64
@@ -133,7 +134,7 @@ func (q query) run(ctx context.Context, table *Table) (out result, err error) {
 	}
 	var counters Counters
 	counters.Add(whole.Planned)
-	env := &executor.Env{Expr: r.Context, Memory: executor.NewMemory(int64(q.memoryLimit))}
+	env := &executor.Env{Expr: r.Context, Memory: cmp.Or(q.memory, executor.NewMemory(int64(q.memoryLimit)))}
 	if q.workers > 0 {
 		env.Parallel = workers.Query(priority.Priority(0)).AtMost(q.workers)
 	}
@@ -153,7 +154,7 @@ func (q query) run(ctx context.Context, table *Table) (out result, err error) {
 			break
 		}
 	}
-	if out.counts, out.peak = counters.Load(), env.Memory.Peak(); env.Memory.Used() != 0 {
+	if out.counts, out.peak = counters.Load(), env.Memory.Peak(); env.Memory.Used()+env.Memory.Values().Used() != 0 {
 		panic("memory is still charged")
 	}
 	return out, err

@@ -142,6 +142,7 @@ func (t *Table) appendRanges(splits []Split, f File, size int64) []Split {
 
 func (t *Table) planGroups(ctx context.Context, task *Task, files []int, x *expr.Context, counters *Counters) error {
 	s, o, filter := task.spec, t.opener.counting(counters), task.spec.newFilter(x)
+	defer o.memory.release()
 	return inOrder(ctx, len(files), footersWidth, func(ctx context.Context, i int) (*footer, error) {
 		if known := t.footers[files[i]]; known != nil {
 			return known, nil

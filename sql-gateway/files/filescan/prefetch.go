@@ -3,6 +3,7 @@ package filescan
 import (
 	"context"
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/scree-db/scree/executor"
@@ -124,10 +125,15 @@ func (s *stream) await(holds func(oldest bool) bool) error {
 	p := s.p
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for p.ctx.Err() == nil && !holds(p.streams[0] == s) {
+	for p.ctx.Err() == nil && !holds(slices.Index(p.streams, s) <= 0) { // Explain reads again after a stream has ended
 		p.changed.Wait()
 	}
 	return p.ctx.Err()
+}
+
+// awaitOldest waits until the consumer has taken the parts of all earlier splits.
+func (s *stream) awaitOldest() error {
+	return s.await(func(oldest bool) bool { return oldest })
 }
 
 // add waits until the budget allows a part of so many bytes, and then calls load on another goroutine.

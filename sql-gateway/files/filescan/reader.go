@@ -66,6 +66,7 @@ func (t *Task) newReader(a Access, env *executor.Env, counters *Counters) *reade
 	p := &r.ahead
 	p.produce, p.splits, p.memory, p.budget = r.produce, len(r.splits), env.Memory, env.Memory.Share(8, prefetchMax)
 	p.widthMax = int(min(max(p.budget/splitBytes, 1), splitsWidth))
+	r.opener.memory = newReadMemory(env.Memory, min(p.widthMax, max(p.splits, 1)))
 	return r
 }
 
@@ -149,6 +150,7 @@ func (r *reader) Close() error {
 	for s := r.reuse(); s != nil; s = r.reuse() {
 		s.release()
 	}
+	r.opener.memory.release()
 	return nil
 }
 

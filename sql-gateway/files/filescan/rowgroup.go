@@ -121,7 +121,7 @@ func (r *reader) loadGroup(ctx context.Context, f *boundFile, g *rowGroup, range
 
 // streamGroup decodes a row group that is too large to load, a page of each column at a time. Its batches are the parts.
 func (r *reader) streamGroup(ctx context.Context, f *boundFile, g *rowGroup, out *stream) error {
-	if err := out.await(func(oldest bool) bool { return oldest }); err != nil {
+	if err := out.awaitOldest(); err != nil {
 		return err
 	}
 	const least, most = 4 << 10, 4 << 20

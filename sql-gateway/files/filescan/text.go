@@ -33,7 +33,7 @@ func (r *reader) produceText(ctx context.Context, s *Split, f *boundFile, out *s
 	r.memory.Overdraw(held)
 	defer r.memory.Shrink(held)
 
-	file := &textFile{ctx: ctx, opener: r.opener, file: f.File, blockMax: blockMax}
+	file := &textFile{ctx: ctx, opener: r.opener, file: f.File, blockMax: blockMax, awaitTurn: out.awaitOldest}
 	text, err := file.detect(&r.settings.text)
 	if err != nil {
 		return err
@@ -224,7 +224,9 @@ func (s *pieceScan) LoadEncoded(col int, sel []int32) error { return s.Load(col,
 func (s *pieceScan) Close() error {
 	putBuffer(s.buffer)
 	s.reader.opener.counters.Add(Counts{BadRows: s.records.BadRows})
-	s.reader.keep(s)
+	if cap(s.buffer) <= 4*s.reader.pieceBytes { // else its buffers have grown as large
+		s.reader.keep(s)
+	}
 	return nil
 }
 

@@ -15,6 +15,8 @@ type textFile struct {
 	opener *opener
 	file   *File
 	head   []byte
+	// awaitTurn is that of fileMemory.
+	awaitTurn func() error
 	// blockMax, if not 0, lets the blocks of a long section grow beyond usualBlock.
 	blockMax int64
 	// failed is true if a block could not be read.
@@ -30,7 +32,8 @@ const (
 )
 
 func (f *textFile) detect(o *tabular.Options) (*tabular.Text, error) {
-	return tabular.DetectText(f.ctx, tabular.File{Name: f.file.Path, Open: f.section(0, f.file.Size, true)}, o)
+	memory := &fileMemory{of: f.opener.memory, awaitTurn: f.awaitTurn}
+	return tabular.DetectText(f.ctx, tabular.File{Name: f.file.Path, Open: f.section(0, f.file.Size, true), Memory: memory}, o)
 }
 
 // section returns the function that opens a range of the file. If keeps is true, reading it extends the head.

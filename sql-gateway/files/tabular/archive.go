@@ -20,8 +20,9 @@ func (f File) openZip(ctx context.Context, read func(n int)) (*zip.Reader, *rand
 	if err != nil {
 		return nil, nil, err
 	}
-	archive, err := zip.NewReader(file, file.size)
-	if err != nil {
+	directory := &directoryMeter{randomAccess: file}
+	archive, err := zip.NewReader(directory, file.size)
+	if directory.read = -1; err != nil {
 		return nil, nil, errors.Join(f.wrap(err), file.Close())
 	}
 	return archive, file, nil
@@ -89,7 +90,7 @@ func matchesMember(pattern, name string) bool {
 // member returns the archive's file with the given index. It is decompressed as it is read.
 func (f File) member(ctx context.Context, index int, name string) File {
 	name = f.Name + "/" + printable(name, 200)
-	return File{Name: name, Open: func() (io.ReadCloser, error) {
+	return File{Name: name, Memory: f.Memory, Open: func() (io.ReadCloser, error) {
 		archive, file, err := f.openZip(context.WithoutCancel(ctx), nil) // the member's reader has its own context
 		if err != nil {
 			return nil, err

@@ -28,20 +28,22 @@ type arrowFile struct {
 func (f *arrowFile) open(ctx context.Context, read func(n int), fn func(*arrowfile.Reader) error) (err error) {
 	var r *arrowfile.Reader
 	var closer io.Closer
+	held := f.file.held()
+	defer held.Release()
 	if f.stream {
 		raw, failure := f.file.decompress(ctx, read)
 		if failure != nil {
 			return failure
 		}
 		closer = raw
-		r, err = arrowfile.OpenStream(raw)
+		r, err = arrowfile.OpenStream(raw, &held)
 	} else {
 		raw, failure := f.file.openRandom(ctx, read, "an Arrow file", arrowfile.FileMagic)
 		if failure != nil {
 			return failure
 		}
 		closer = raw
-		r, err = arrowfile.OpenFile(raw, raw.size)
+		r, err = arrowfile.OpenFile(raw, raw.size, &held)
 	}
 	if err = f.file.wrap(err); err == nil {
 		err = fn(r)
@@ -95,6 +97,7 @@ func (f *arrowFile) eachBatch(r *arrowfile.Reader, fn func(arrow.Record) error) 
 // scanRows implements layout.scan.
 func (f *arrowFile) scanRows(ctx context.Context, read func(n int), fn func(*record) error) error {
 	a := arrowAssembler{assembler: f.newAssembler(&f.columns), values: f.values}
+	defer a.held.Release()
 	return f.open(ctx, read, func(r *arrowfile.Reader) error {
 		if !r.Schema.Equal(f.schema) {
 			return f.file.wrap(errChanged)

@@ -141,9 +141,12 @@ type tally struct {
 	at    position
 }
 
+// exampleMax bounds the value of a tally. A message shows only its start, and numbers and times are shorter.
+const exampleMax = 512
+
 func (t *tally) add(value []byte, at *position) {
 	if t.n++; t.n == 1 {
-		t.value, t.at = string(value), *at
+		t.value, t.at = string(value[:min(len(value), exampleMax)]), *at
 	}
 }
 

@@ -50,7 +50,9 @@ func (l *layout) detectEscapes(ctx context.Context) error {
 		return nil // the usual case; an error recurs below
 	}
 	err := l.withSample(ctx, func(text io.Reader) error {
-		for s := newRecordReader(text, l.dialect); ; s.record.raw = s.record.raw[:0] {
+		s := newRecordReader(text, l.dialect, l.file.Memory)
+		defer s.held.Release()
+		for ; ; s.record.raw = s.record.raw[:0] {
 			line, err := s.readLine()
 			if err != nil {
 				return err

@@ -16,6 +16,8 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 // File is a source of bytes that can be read several times.
@@ -24,6 +26,8 @@ type File struct {
 	// Dir is the directory of the file, if Name does not include it.
 	Dir  string
 	Open func() (io.ReadCloser, error)
+	// Memory, if not nil, is charged for decompression windows, long records and metadata while the file is read.
+	Memory charge.Account
 }
 
 // OnDisk returns the File for a local path.
@@ -51,7 +55,14 @@ func (f File) wrap(err error) error {
 // decompressed is an open file that is decompressed as it is read.
 type decompressed struct {
 	*bufio.Reader
-	io.Closer
+	raw    io.Closer
+	window charge.Held
+}
+
+// Close implements io.Closer.
+func (d *decompressed) Close() error {
+	d.window.Release()
+	return d.raw.Close()
 }
 
 // decompress opens a file and decompresses gzip, zstd, bzip2 and xz. read, if not nil, receives the number of raw bytes of each
@@ -61,7 +72,7 @@ func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, 
 	if err != nil {
 		return nil, err
 	}
-	p := &decompressed{bufio.NewReaderSize(&progressReader{ctx, raw, read}, 1<<16), raw}
+	p := &decompressed{bufio.NewReaderSize(&progressReader{ctx, raw, read}, 1<<16), raw, f.held()}
 	const magicBytes = 4
 	head, err := p.Peek(magicBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -73,11 +84,12 @@ func (f File) decompress(ctx context.Context, read func(n int)) (*decompressed, 
 		z, err = gzip.NewReader(p.Reader)
 	case magic == "\x28\xb5\x2f\xfd", len(magic) == magicBytes && magic[0]>>4 == 5 && magic[1:] == "\x2a\x4d\x18":
 		// A zstd file may begin with a skippable frame. Without concurrency, the decoder has nothing to close.
-		z, err = zstd.NewReader(p.Reader, zstd.WithDecoderMaxWindow(windowMax), zstd.WithDecoderConcurrency(1))
+		guard := &zstdGuard{r: p.Reader, window: &p.window}
+		z, err = zstd.NewReader(guard, zstd.WithDecoderMaxWindow(windowMax), zstd.WithDecoderConcurrency(1))
 	case len(magic) == magicBytes && magic[:3] == "BZh" && isDigit(rune(magic[3])):
-		z, err = bzip2.NewReader(p.Reader), nil
+		z, err = bzip2.NewReader(p.Reader), p.window.Cover(bzip2Bytes)
 	case magic == "\xfd7zX":
-		z, err = xz.NewReader(&xzGuard{r: &xzFooterReader{r: p.Reader}})
+		z, err = xz.NewReader(&xzGuard{r: &xzFooterReader{r: p.Reader}, window: &p.window})
 	default:
 		return p, nil
 	}
@@ -108,11 +120,13 @@ func (t truncationReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// xzGuard rejects xz blocks whose dictionary exceeds windowMax. The xz library has no such limit and allocates up to 4 GiB. It
-// reads the first byte of a block header and then the rest, so the guard recognizes a header by its length and checksum.
+// xzGuard charges the dictionaries of xz blocks, and rejects those that exceed windowMax. The xz library has no such limit and
+// allocates up to 4 GiB. It reads the first byte of a block header and then the rest, so the guard recognizes a header by its
+// length and checksum.
 type xzGuard struct {
-	r    io.Reader
-	last byte
+	r      io.Reader
+	window *charge.Held
+	last   byte
 }
 
 // Read implements io.Reader.
@@ -124,9 +138,8 @@ func (g *xzGuard) Read(p []byte) (int, error) {
 	if n == (int(g.last)+1)*4-1 && n > crc32.Size {
 		fields, sum := p[:n-crc32.Size], binary.LittleEndian.Uint32(p[n-crc32.Size:])
 		if crc32.Update(crc32.ChecksumIEEE([]byte{g.last}), crc32.IEEETable, fields) == sum {
-			fields = bytes.TrimRight(fields, "\x00") // the last field is the dictionary size
-			if size := len(fields) - 1; size >= 0 && (2|int64(fields[size]&1))<<min(fields[size]/2+11, 40) > windowMax {
-				return 0, fmt.Errorf("xz: the dictionary exceeds %d MiB: decompress the file first", windowMax>>20)
+			if err := g.admit(bytes.TrimRight(fields, "\x00")); err != nil {
+				return 0, err
 			}
 		}
 	}
@@ -135,6 +148,20 @@ func (g *xzGuard) Read(p []byte) (int, error) {
 		err = nil
 	}
 	return n, err
+}
+
+// admit checks the fields of a block header, of which the last is the size of the dictionary.
+func (g *xzGuard) admit(fields []byte) error {
+	const leastAllocated = 8 << 20 // by the library
+	if len(fields) == 0 {
+		return nil
+	}
+	code := fields[len(fields)-1]
+	size := (2 | int64(code&1)) << min(code/2+11, 40)
+	if size > windowMax {
+		return fmt.Errorf("xz: the dictionary exceeds %d MiB: decompress the file first", windowMax>>20)
+	}
+	return g.window.Cover(max(int(size), leastAllocated))
 }
 
 // xzFooterReader fails at the end of an xz file that does not end with a stream footer and optional padding. The xz library
@@ -176,7 +203,15 @@ type randomAccess struct {
 	at       io.ReaderAt
 	size     int64
 	progress progressReader
-	io.Closer
+	raw      io.Closer
+	// held is for the metadata and the batches of the file.
+	held charge.Held
+}
+
+// Close implements io.Closer.
+func (r *randomAccess) Close() error {
+	r.held.Release()
+	return r.raw.Close()
 }
 
 // openRandom opens a file that must begin with magic, and therefore must not be compressed. format is for messages.
@@ -198,7 +233,7 @@ func (f File) openRandom(ctx context.Context, read func(n int), format, magic st
 			return nil, errors.Join(err, raw.Close())
 		}
 		if string(head) == magic {
-			return &randomAccess{file, size, progressReader{ctx: ctx, read: read}, raw}, nil
+			return &randomAccess{file, size, progressReader{ctx: ctx, read: read}, raw, f.held()}, nil
 		}
 	}
 	err = fmt.Errorf("%s: %s within an archive or compressed file is not supported: extract it", f.Name, format)

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 const (
@@ -16,7 +18,9 @@ const (
 // detectGrid finds the header and the first row of a file that has no names of its own for the cells.
 func (l *layout) detectGrid(ctx context.Context) error {
 	l.grid, l.skip = true, math.MaxInt // until the header is known, every record may be above it
-	records, err := l.sampleRecords(ctx)
+	held := l.file.held()
+	defer held.Release()
+	records, err := l.sampleRecords(ctx, &held)
 	if err != nil {
 		return err
 	}
@@ -30,21 +34,26 @@ func (l *layout) detectGrid(ctx context.Context) error {
 }
 
 // sampleRecords returns the first records that are neither skipped nor comments. For a Target, it adds the last skipped one.
-func (l *layout) sampleRecords(ctx context.Context) (records []*record, err error) {
+func (l *layout) sampleRecords(ctx context.Context, held *charge.Held) (records []*record, err error) {
 	var unmarked []*record
 	o, n, size := l.options, 0, 0
 	err = l.scan(ctx, nil, func(r *record) error {
 		if n++; n < o.Skip || n == o.Skip && o.Target == nil {
 			return nil
 		}
+		if size += len(r.source()) + 32*len(r.cells) + 256; size > ordinaryRecord {
+			if err := held.Cover(delimitedCopies * size); err != nil {
+				return l.file.wrap(err)
+			}
+		}
 		r = r.clone()
-		r.number, records, size = n, append(records, r), size+len(r.source())+32*len(r.cells)+256
+		r.number, records = n, append(records, r)
 		if _, marked := cutCommentMark(r.raw); !marked && r.omitted == "" && !r.isEmpty() {
 			if unmarked = append(unmarked, r); r.fault != nil && !o.SkipBadRows {
 				return l.badRecord(r.fault)
 			}
 		}
-		if len(unmarked) == sampledMax || size > recordMax {
+		if len(unmarked) == sampledMax || size > recordMax || size > sampleBytesMax && len(unmarked) > 2 {
 			return errEnough
 		}
 		return nil

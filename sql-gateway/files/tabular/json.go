@@ -105,7 +105,8 @@ func (j *jsonFile) eachRow(ctx context.Context, read func(n int), fn func(*recor
 	return j.withText(ctx, read, func(text io.Reader) error {
 		var r record
 		var stopped error
-		in, rows := newJSONReader(text, j.options.Comment), 0
+		in, rows := j.newJSONReader(text), 0
+		defer in.held.Release()
 		in.line += j.linesBefore
 		emit := func(value []byte, line int, omitted string) {
 			if r = (record{cells: r.cells[:0], line: line, raw: value, omitted: omitted}); in.err == nil {

@@ -14,7 +14,8 @@ import (
 // Without one, the object is a row. So it is if the file is malformed, which the scan reports.
 func (j *jsonFile) findRows(text io.Reader) error {
 	const listed = 20
-	o, in := j.options, newJSONReader(text, j.options.Comment)
+	o, in := j.options, j.newJSONReader(text)
+	defer in.held.Release()
 	var arrays []Reading
 	var labels []string // of the last member
 	members, values, frame, numbered, stored := 0, 0, true, true, false
@@ -37,7 +38,7 @@ func (j *jsonFile) findRows(text io.Reader) error {
 		var own []string
 		in.eachKey(func(key string) {
 			if frame = frame && in.offset < frameMax; frame {
-				own = append(own, key)
+				own, in.kept = append(own, key), max(in.kept, 2*(len(own)+len(labels))*(jsonItemBytes+len(key)))
 			}
 			in.eachPath("."+name+"."+key, visit)
 		})
@@ -86,9 +87,10 @@ func eachFrameRow(in *jsonReader, fn func(object []byte)) {
 			}
 			values = append(values, in.value(false)...)
 			ends = append(ends, len(values))
+			in.kept = 2*len(values) + 16*len(ends) + (len(names)+len(labels))*(jsonItemBytes+len(label))
 		})
 	})
-	if len(ends)-1 != len(names)*len(labels) {
+	if in.err != nil || len(ends)-1 != len(names)*len(labels) {
 		in.fail(errChanged)
 		return
 	}

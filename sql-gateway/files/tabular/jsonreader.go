@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 // jsonReader splits a stream into JSON values without validating them. After an error, it is at the end.
@@ -20,6 +22,9 @@ type jsonReader struct {
 	// comment begins the lines between values that onComment receives.
 	comment   string
 	onComment func(text []byte)
+	// held covers the current value, and the kept bytes that the caller holds of earlier ones.
+	held charge.Held
+	kept int
 }
 
 // jsonEnd is the result of peek at the end.
@@ -27,8 +32,19 @@ const jsonEnd = -1
 
 var errJSONEnd = errors.New("unexpected end of file")
 
-func newJSONReader(r io.Reader, comment string) *jsonReader {
-	return &jsonReader{r: bufio.NewReaderSize(r, 1<<16), line: 1, comment: comment, onComment: func([]byte) {}}
+// newJSONReader returns a reader of the file's text. The caller releases held.
+func (l *layout) newJSONReader(text io.Reader) *jsonReader {
+	return &jsonReader{
+		r: bufio.NewReaderSize(text, 1<<16), line: 1, comment: l.options.Comment, onComment: func([]byte) {}, held: l.file.held(),
+	}
+}
+
+// cover charges for a value that needs so many bytes, and reports whether it may be read.
+func (j *jsonReader) cover(bytes int) bool {
+	if bytes += j.kept; bytes > ordinaryRecord {
+		j.fail(j.held.Cover(bytes))
+	}
+	return j.err == nil
 }
 
 func (j *jsonReader) fail(err error) { j.err = cmp.Or(j.err, err) }
@@ -68,12 +84,12 @@ func (j *jsonReader) peek() int {
 // value reads the value at which peek has stopped, or the rest of its line. The result is valid until the next call.
 func (j *jsonReader) value(wholeLine bool) []byte {
 	var nesting jsonNesting
-	complete, ended := wholeLine, false
+	complete, ended, items, copies := wholeLine, false, 0, jsonCopies
 	for j.buf = j.buf[:0]; !ended && j.err == nil; {
 		text, n := j.ahead(1), 0
 		if wholeLine {
 			line, _, _ := bytes.Cut(text, []byte("\n"))
-			n = len(line)
+			n, items = len(line), items+bytes.Count(line, []byte("}"))+bytes.Count(line, []byte("]"))
 		}
 		for ; n < len(text) && !(complete && strings.IndexByte(jsonSpace+`,:[]{}"`, text[n]) >= 0); n++ {
 			if nesting.depth > 0 {
@@ -87,7 +103,15 @@ func (j *jsonReader) value(wholeLine bool) []byte {
 				}
 				break
 			}
-			complete = nesting.add(text[n])
+			if complete = nesting.add(text[n]); text[n] == ',' && !nesting.inString {
+				items++
+			}
+		}
+		if len(j.buf) > 0 && bytes.IndexByte(text[:n], '\\') >= 0 { // its strings are decoded twice
+			copies = jsonCopies + 1
+		}
+		if !j.cover(copies*(len(j.buf)+n) + jsonItemBytes*items) {
+			break
 		}
 		j.buf, ended = append(j.buf, text[:n]...), n < len(text) || n == 0
 		if j.advance(text[:n]); len(j.buf) > recordMax {

@@ -90,6 +90,10 @@ func unlessEnough(err error) error {
 
 // detectLayouts returns the layout of a file, or those of the selected members of an archive.
 func detectLayouts(ctx context.Context, f File, o *Options) ([]*layout, error) {
+	return unlessRefused(f, func(f File) ([]*layout, error) { return detectFormat(ctx, f, o) })
+}
+
+func detectFormat(ctx context.Context, f File, o *Options) ([]*layout, error) {
 	const charsetBytes, formatBytes = 4096, 512 // from which the encoding and the format are detected
 	l := &layout{file: f, options: o, unit: "row", geometries: make(map[string]uint32)}
 	start, err := l.head(ctx, charsetBytes)

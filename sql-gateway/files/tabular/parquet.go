@@ -21,7 +21,7 @@ func (f File) withParquet(ctx context.Context, read func(n int), fn func(*parque
 		return err
 	}
 	defer func() { err = errors.Join(err, raw.Close()) }()
-	file, err := parquet.Open(raw, raw.size)
+	file, err := parquet.Open(raw, raw.size, &raw.held)
 	if err != nil {
 		return f.wrap(err)
 	}
@@ -118,7 +118,7 @@ func hasVariant(n *parquet.Node) bool {
 }
 
 func (p *parquetFile) newAssembler(file *parquet.File) *assembler {
-	a := &assembler{fields: file.Fields}
+	a := &assembler{fields: file.Fields, held: p.file.held()}
 	for i, n := range file.Leaves {
 		if a.leaves = append(a.leaves, p.leaves[i]); a.leaves[i].append == nil {
 			a.leaves[i] = leafOf(n)
@@ -138,8 +138,9 @@ func (p *parquetFile) addIndex(r *record) {
 func (p *parquetFile) scanRows(ctx context.Context, read func(n int), fn func(*record) error) error {
 	return p.file.withParquet(ctx, read, func(file *parquet.File) error {
 		a := p.newAssembler(file)
+		defer a.held.Release()
 		var stopped error
-		err := file.Rows(func(columns []*parquet.Column) error {
+		err := file.Rows(p.file.Memory, func(columns []*parquet.Column) error {
 			if err := a.readRow(columns); err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/internal/files/parquet"
 )
 
@@ -22,6 +23,7 @@ type assembler struct {
 	record  record
 	// buf holds the cells of the record back to back.
 	buf, scratch []byte
+	held         charge.Held
 }
 
 var errRowSize = fmt.Errorf("rows of more than %d MiB are not supported", recordMax>>20)
@@ -30,8 +32,10 @@ func (a *assembler) fail(err error) { a.err = cmp.Or(a.err, err) }
 
 // hasRoom reports whether the row can grow by n bytes, and fails otherwise.
 func (a *assembler) hasRoom(n int) bool {
-	if len(a.buf)+n > recordMax {
+	if size := len(a.buf) + n; size > recordMax {
 		a.fail(errRowSize)
+	} else if size > ordinaryRecord {
+		a.fail(a.held.Cover(rowCopies * size))
 	}
 	return a.err == nil
 }

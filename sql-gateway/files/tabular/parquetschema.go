@@ -9,6 +9,7 @@ import (
 	"github.com/parquet-go/parquet-go/format"
 
 	vector "github.com/scree-db/scree/codec/column"
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/internal/files/parquet"
 )
 
@@ -120,10 +121,14 @@ type ParquetCells struct {
 	rows    assembler
 }
 
-// Cells returns the converter of a column other than Index.
-func (s *ParquetSchema) Cells(column int, d *Decoder) *ParquetCells {
-	return &ParquetCells{s, column, d, assembler{fields: s.file.Fields[column : column+1], leaves: s.leaves}}
+// Cells returns the converter of a column other than Index. It charges long rows to account, until Release.
+func (s *ParquetSchema) Cells(column int, d *Decoder, account charge.Account) *ParquetCells {
+	rows := assembler{fields: s.file.Fields[column : column+1], leaves: s.leaves, held: charge.Held{Account: account}}
+	return &ParquetCells{s, column, d, rows}
 }
+
+// Release gives back what long rows have been charged.
+func (c *ParquetCells) Release() { c.rows.held.Release() }
 
 // AppendValue appends a value of a flat column.
 func (c *ParquetCells) AppendValue(b *vector.Builder, value []byte) error {

@@ -2,11 +2,13 @@ package tabular
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/internal/files/parquet"
 )
 
@@ -156,6 +158,24 @@ func (t *Text) Cut(ctx context.Context, r Range, c Cutter) error {
 	})
 }
 
+// longPieces charges for the pieces of long records. One is decoded and one waits while the next is read.
+type longPieces struct {
+	held charge.Held
+	// longest is the longest piece so far, and earlier the longest before another long one. reading is the most for one piece.
+	longest, earlier, reading int
+}
+
+// add counts a piece that is complete, or the memory of reading one.
+func (p *longPieces) add(piece, reading int) error {
+	if piece > ordinaryRecord {
+		p.longest, p.earlier = max(p.longest, piece), max(p.earlier, min(p.longest, piece))
+	}
+	if reading > (1+delimitedCopies)*ordinaryRecord {
+		p.reading = max(p.reading, reading)
+	}
+	return p.held.Cover(p.reading + 2*p.earlier)
+}
+
 func (l *layout) cutJSON(ctx context.Context, r Range, c Cutter) error {
 	j, n := *l.objects, 0
 	j.layout, j.linesBefore = l, r.LinesBefore
@@ -168,9 +188,13 @@ func (l *layout) cutJSON(ctx context.Context, r Range, c Cutter) error {
 		return err
 	}
 	var stopped error
+	long := longPieces{held: l.file.held()}
+	defer long.held.Release()
 	err := j.eachRow(ctx, nil, func(r *record) error {
 		if n++; n <= l.skip || r.omitted != "" {
 			return nil
+		} else if err := long.add(len(r.raw), 0); err != nil {
+			return l.file.wrap(err)
 		} else if len(p.Text)+len(r.raw) > c.Size {
 			stopped = flush()
 		}
@@ -192,9 +216,16 @@ func (l *layout) cutJSON(ctx context.Context, r Range, c Cutter) error {
 
 func (t *Text) cutRecords(text io.Reader, r Range, c Cutter) error {
 	l, line := t.layout, r.LinesBefore
+	long := longPieces{held: l.file.held()}
+	defer long.held.Release()
+	// cover charges for the buffer, and for the copies that a reader makes of the records in it.
+	cover := func(buffer, records int) error { return l.file.wrap(long.add(0, buffer+delimitedCopies*records)) }
 	for buffer := c.Buffer(c.Size)[:0:c.Size]; ; {
 		n, err := io.ReadFull(text, buffer[len(buffer):cap(buffer)])
 		buffer = buffer[:len(buffer)+n]
+		if err := cover(cap(buffer), len(buffer)); err != nil {
+			return err
+		}
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			if len(buffer) == 0 {
 				return nil
@@ -208,7 +239,10 @@ func (t *Text) cutRecords(text io.Reader, r Range, c Cutter) error {
 			return fmt.Errorf("%s: line %d is longer than %d MiB", l.file.Name, line+1, recordMax>>20)
 		}
 		rest, lines := buffer[end:], l.dialect.countLines(buffer[:end])
-		size := max(c.Size, 2*len(rest))
+		size := max(c.Size, len(rest)+len(rest)/2+1)
+		if err := cmp.Or(l.file.wrap(long.add(end, 0)), cover(size+cap(buffer), 0)); err != nil {
+			return err
+		}
 		next := append(c.Buffer(size)[:0:size], rest...)
 		if end > 0 {
 			if err := c.Emit(Piece{Text: buffer[:end], line: line}); err != nil {

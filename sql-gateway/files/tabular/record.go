@@ -15,6 +15,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
 
@@ -43,21 +44,41 @@ type recordReader struct {
 	text      []byte         // that line
 	buf       []byte         // the cells of the record, back to back
 	record    record
-	plain     bool // the cells are in text instead
-	exhausted bool // a line beyond the end was needed
+	plain     bool        // the cells are in text instead
+	exhausted bool        // a line beyond the end was needed
+	held      charge.Held // for long records
+	longest   int         // of the lines
 }
 
-func newRecordReader(r io.Reader, d dialect) *recordReader {
-	s := &recordReader{dialect: d, lines: bufio.NewScanner(r)}
+// newRecordReader returns a reader that charges account, unless that is nil. The caller then releases held.
+func newRecordReader(r io.Reader, d dialect, account charge.Account) *recordReader {
+	s := &recordReader{dialect: d, lines: bufio.NewScanner(r), held: charge.Held{Account: account}}
 	s.lines.Buffer(make([]byte, 1<<16), recordMax)
-	s.lines.Split(s.splitLine)
+	s.lines.Split(func(data []byte, last bool) (int, []byte, error) {
+		end, line, _ := s.splitLine(data, last)
+		if end == 0 {
+			return 0, nil, s.cover(len(data), 0)
+		}
+		return end, line, s.cover(end, end)
+	})
 	return s
+}
+
+// cover charges for a line of at least so many bytes, of which the record gets some now.
+func (s *recordReader) cover(line, added int) error {
+	if len(s.record.raw)+line <= ordinaryRecord {
+		return nil
+	}
+	s.longest = max(s.longest, line)
+	return s.held.Cover(min(1<<bits.Len(uint(s.longest)), recordMax) + delimitedCopies*(len(s.record.raw)+added))
 }
 
 // scanDelimited implements layout.scan for delimited text.
 func (l *layout) scanDelimited(ctx context.Context, read func(n int), fn func(*record) error) error {
 	return l.withText(ctx, read, func(text io.Reader) error {
-		for s := newRecordReader(text, l.dialect); ctx.Err() == nil; {
+		s := newRecordReader(text, l.dialect, l.file.Memory)
+		defer s.held.Release()
+		for ctx.Err() == nil {
 			r, err := s.next()
 			if errors.Is(err, io.EOF) {
 				return nil
@@ -191,7 +212,7 @@ func (s *recordReader) splitPlain(line []byte) bool {
 		return false
 	}
 	cells, separator, quote := s.record.cells, s.separator[0], s.quote()
-	for at := 0; at <= len(line); {
+	for at := 0; at <= len(line) && len(cells) <= columnsMax; {
 		rest := line[at:]
 		if len(rest) > 0 && (rest[0] == quote || rest[0] == ' ') && !s.noQuotes {
 			if rest[0] == quote {

@@ -37,7 +37,7 @@ type split struct {
 func (l *layout) splitSample(sample []byte, separator string, gap int) split {
 	s, widths := split{dialect: l.dialect}, make(map[int]int)
 	s.separator, s.gap = separator, gap
-	reader := newRecordReader(bytes.NewReader(sample), s.dialect)
+	reader := newRecordReader(bytes.NewReader(sample), s.dialect, nil)
 	reader.escapes = bytes.Contains(sample, []byte(`\"`))
 	for n := 1; n <= 10*sampledMax; n++ {
 		r, err := reader.next()

@@ -33,7 +33,7 @@ type xmlCell struct {
 }
 
 // scan calls fn with each row of a sheet, including the empty rows that the file omits.
-func (s *sheetReader) scan(part io.Reader, fn func(*record) error) error {
+func (s *sheetReader) scan(part *xmlMeter, fn func(*record) error) error {
 	limit := &io.LimitedReader{R: part, N: recordMax}
 	d, r, inData, inRow := xml.NewDecoder(bufio.NewReaderSize(limit, 1<<16)), &s.record, false, false
 	for {
@@ -65,6 +65,9 @@ func (s *sheetReader) scan(part io.Reader, fn func(*record) error) error {
 				}
 				inRow, err = false, fn(r)
 			}
+		}
+		if part.keep(0); inRow {
+			part.keep(recordMax - int(limit.N))
 		}
 		switch {
 		case limit.N <= 0:

@@ -105,7 +105,7 @@ type sharedStrings struct {
 	raised  []bool
 }
 
-func (t *sharedStrings) read(part io.Reader) error {
+func (t *sharedStrings) read(part *xmlMeter) error {
 	t.offsets = []uint32{0}
 	for d := xml.NewDecoder(bufio.NewReaderSize(part, 1<<16)); ; {
 		token, err := d.Token()
@@ -116,6 +116,7 @@ func (t *sharedStrings) read(part io.Reader) error {
 			t.text, err = append(t.text, raw...), cmp.Or(err, invalid)
 			t.offsets, t.raised = append(t.offsets, uint32(len(t.text))), append(t.raised, raised)
 		}
+		part.keep(cap(t.text) + len(t.text) + 2*5*len(t.offsets)) // while they grow, each is there twice
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {

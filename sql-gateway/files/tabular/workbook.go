@@ -7,11 +7,12 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 // Sheets are streamed. The string table and the structure of a workbook are in memory during a scan.
@@ -26,6 +27,8 @@ type workbook struct {
 	archive *zip.Reader
 	cells   sheetCells
 	sheets  []sheet
+	held    charge.Held
+	kept    int // the memory of the parts that have been decoded
 }
 
 type sheet struct {
@@ -49,7 +52,8 @@ func (f File) withWorkbook(ctx context.Context, read func(n int), fn func(*workb
 	if err != nil {
 		return err
 	}
-	w := &workbook{archive: archive}
+	w := &workbook{archive: archive, held: f.held()}
+	defer w.held.Release()
 	if err = w.checkSize(file.size); err == nil {
 		err = cmp.Or(w.readSheets(), w.readFormats(), w.readPart("xl/sharedStrings.xml", w.cells.shared.read))
 	}
@@ -80,7 +84,7 @@ func (w *workbook) checkSize(fileSize int64) error {
 func partName(part *zip.File) string { return strings.ToLower(strings.ReplaceAll(part.Name, `\`, "/")) }
 
 // readPart calls fn with the contents of a part, if the workbook has it.
-func (w *workbook) readPart(name string, fn func(io.Reader) error) error {
+func (w *workbook) readPart(name string, fn func(*xmlMeter) error) error {
 	at := slices.IndexFunc(w.archive.File, func(part *zip.File) bool { return partName(part) == strings.ToLower(name) })
 	if at < 0 {
 		return nil
@@ -89,11 +93,14 @@ func (w *workbook) readPart(name string, fn func(io.Reader) error) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(fn(r), r.Close())
+	part := &xmlMeter{r: r, held: &w.held, before: w.kept}
+	err = fn(part)
+	w.kept += part.kept
+	return errors.Join(err, r.Close())
 }
 
 func (w *workbook) decodePart(name string, into any) error {
-	return w.readPart(name, func(r io.Reader) error { return xml.NewDecoder(r).Decode(into) })
+	return w.readPart(name, func(r *xmlMeter) error { return xml.NewDecoder(r).Decode(into) })
 }
 
 // readSheets locates the worksheets. Charts are sheets too, and are left out.
@@ -130,7 +137,7 @@ func (w *workbook) readSheets() error {
 func (w *workbook) scan(file string, s sheet, fn func(*record) error) (merged tally, err error) {
 	var stopped error
 	reader, absent := sheetReader{sheetCells: w.cells}, fmt.Errorf("the workbook has no part %s", s.part)
-	err = w.readPart(s.part, func(part io.Reader) error {
+	err = w.readPart(s.part, func(part *xmlMeter) error {
 		absent = nil
 		return reader.scan(part, func(r *record) error {
 			stopped = fn(r)
