@@ -76,6 +76,8 @@ func Run(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, r io.Reader,
 	if err != nil {
 		return nil, err
 	}
+	l.scan.held.Account = env.Runtime.Env().Memory.Values()
+	defer l.scan.held.Release()
 	handling := loadHandling(stmt)
 	l.opts, l.handling, l.inserter = opts, handling, dml.NewInserter(l.builder, handling, opts.Staging != nil)
 	before := env.WarningCount()
@@ -136,6 +138,7 @@ func newLoader(ctx context.Context, env *dml.Env, stmt *ast.LoadDataStmt, open f
 		return nil, err
 	}
 	l.scan, l.assign.input = newLoadScanner(l.text, format), &l.text
+	l.scan.fieldsMax = len(l.into) + 2 // enough to see that there are too many
 	return l, nil
 }
 
@@ -236,7 +239,8 @@ func (l *loader) next() []datum.Datum {
 
 // full reports whether the chunk has to be written before the next row.
 func (l *loader) full() bool {
-	return len(l.rows) == dml.ChunkRows || (l.table.HasTriggers || l.env.RowByRow) && len(l.rows) > 0
+	endsEarly := l.table.HasTriggers || l.env.RowByRow || len(l.scan.arena) >= chunkBytes
+	return len(l.rows) == dml.ChunkRows || endsEarly && len(l.rows) > 0
 }
 
 // flush writes the loader's own chunk and empties it.

@@ -39,10 +39,11 @@ type loadPart struct {
 // maxPartsInFlight bounds the number of parts, regardless of the number of cores.
 const maxPartsInFlight = 32
 
-// canLoadInParts reports whether rows can be built independently of earlier rows, and whether doing so pays off.
+// canLoadInParts reports whether rows can be built independently of earlier rows, and whether doing so pays off. Long
+// records are loaded one by one.
 func (l *loader) canLoadInParts() bool {
 	return l.scan.byLine && !l.text.decoded && l.assign.independent() && !l.table.HasExpressions && !l.table.HasTriggers &&
-		(runtime.GOMAXPROCS(0) > 1 || len(l.assign.group.inputs) > 0)
+		(runtime.GOMAXPROCS(0) > 1 || len(l.assign.group.inputs) > 0) && cap(l.scan.buf) <= longRecord
 }
 
 // newPart allocates a reusable part. env and stmt are the originals, before newLoader adapted them.
@@ -73,6 +74,8 @@ func (l *loader) runParts(ctx context.Context, env *dml.Env, stmt *ast.LoadDataS
 		if err != nil {
 			return err
 		}
+		p.scan.held.Account = l.scan.held.Account
+		defer p.scan.held.Release()
 		free <- p
 	}
 	var staged atomic.Bool
@@ -129,6 +132,11 @@ func (l *loader) readParts(
 		p.capture(func() error {
 			records := 0
 			p.text, records, p.readErr = l.scan.cut(p.text[:0], dml.ChunkRows)
+			if len(p.text) > 2*chunkBytes {
+				if err := p.scan.cover(len(p.text)); err != nil {
+					return err
+				}
+			}
 			p.seen, more = seen, p.readErr == nil
 			seen += uint64(records)
 			var err error

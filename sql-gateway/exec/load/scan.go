@@ -9,6 +9,7 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser/mysql"
 
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/sql-gateway/exec/convert"
 	"github.com/scree-db/scree/sql-gateway/parse/syntax"
 )
@@ -42,6 +43,35 @@ type loadScanner struct {
 	stable       bool      // buf stays as it is until release: fields may refer to it
 	bare, quoted [256]bool // the bytes that may mean something outside and inside of quotes
 	ahead        int       // how much of what follows such a byte tells what it means
+
+	// fieldsMax, if not 0, bounds the fields of a record, which then has its first ones and its last.
+	fieldsMax int
+	// held covers long records, from the buffer to the commit of their rows.
+	held charge.Held
+}
+
+const (
+	// chunkBytes ends a chunk of rows, however few they are.
+	chunkBytes = 4 << 20
+	// longRecord is the size from which a record is charged, and recordCopies are its text, its fields, its row and the entries of
+	// its transaction.
+	longRecord, recordCopies = 1 << 20, 4
+)
+
+// cover charges for a record of n bytes.
+func (s *loadScanner) cover(n int) error {
+	if n <= longRecord {
+		return nil
+	}
+	return s.held.Cover(recordCopies * n)
+}
+
+// add appends a field to those of a record.
+func (s *loadScanner) add(fields []loadField, f loadField) []loadField {
+	if len(fields) == s.fieldsMax && s.fieldsMax > 0 {
+		fields = fields[:len(fields)-1]
+	}
+	return append(fields, f)
 }
 
 // maxRecord bounds one record.
@@ -77,10 +107,11 @@ func (s *loadScanner) open(text []byte) {
 	s.buf, s.at, s.eof, s.stable = text, 0, true, true
 }
 
-// cut appends the text of up to n records to dst, for a scanner to open. It returns io.EOF with the last ones. Only for formats with lines.
+// cut appends the text of up to n records or about chunkBytes to dst, for a scanner to open.
+// It returns io.EOF with the last ones. Only for formats with lines.
 func (s *loadScanner) cut(dst []byte, n int) (text []byte, records int, err error) {
 	from := s.at
-	for records < n {
+	for records < n && len(dst)+s.at-from < chunkBytes {
 		if s.at < len(s.buf) {
 			if size, isRecord, ok := s.pass(s.buf[s.at:]); ok {
 				s.at += size
@@ -200,7 +231,7 @@ func (s *loadScanner) next() ([]loadField, error) {
 	}
 }
 
-// fill reads more behind what is unread: as much again, so that a long record is not looked at for each piece of it.
+// fill reads more behind what is unread: a fixed part of that, so that a long record is not looked at for each piece of it.
 func (s *loadScanner) fill() error {
 	if s.eof {
 		return errors.New("load data: unread input at its end")
@@ -209,13 +240,20 @@ func (s *loadScanner) fill() error {
 		s.buf = s.buf[:copy(s.buf, s.buf[s.at:])]
 		s.at = 0
 	}
-	if 2*len(s.buf) > cap(s.buf) {
-		if len(s.buf) >= maxRecord {
-			return convert.NewError(mysql.ErrNetPacketTooLarge)
-		}
-		s.buf = append(make([]byte, 0, 2*cap(s.buf)), s.buf...)
+	if len(s.buf) >= maxRecord {
+		return convert.NewError(mysql.ErrNetPacketTooLarge)
 	}
-	n, err := io.ReadAtLeast(s.r, s.buf[len(s.buf):cap(s.buf)], max(len(s.buf), 1))
+	more := max(len(s.buf), 1)
+	if len(s.buf) > longRecord {
+		more /= 4 // the charge stays near the size of the record
+	}
+	if err := s.cover(len(s.buf) + more); err != nil {
+		return err
+	}
+	if len(s.buf)+more > cap(s.buf) {
+		s.buf = append(make([]byte, 0, len(s.buf)+more), s.buf...)
+	}
+	n, err := io.ReadAtLeast(s.r, s.buf[len(s.buf):cap(s.buf)], more)
 	s.buf = s.buf[:len(s.buf)+n]
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		s.eof, err = true, nil
@@ -266,10 +304,10 @@ func (s *loadScanner) cutLine(line []byte) {
 	for {
 		i := s.fieldBreak(line)
 		if i < 0 {
-			s.setFields(append(fields, loadField{line, s.isNull(line)}))
+			s.setFields(s.add(fields, loadField{line, s.isNull(line)}))
 			return
 		}
-		fields = append(fields, loadField{line[:i:i], s.isNull(line[:i])})
+		fields = s.add(fields, loadField{line[:i:i], s.isNull(line[:i])})
 		line = line[i+len(s.fieldEnd):]
 	}
 }
@@ -325,7 +363,7 @@ func (s *loadScanner) cutFields(data []byte) (n int, ok bool) {
 			s.arena = s.arena[:mark]
 			return 0, false
 		}
-		fields, n = append(fields, f), n+size
+		fields, n = s.add(fields, f), n+size
 		if end == endsLine || len(fields) == s.count {
 			s.setFields(fields)
 			return n, true
