@@ -30,7 +30,7 @@ const (
 // startPages serves the console, the status and the metrics of a gateway. files is where the console keeps files until they are tables.
 func (g *gateway) startPages(c Config, files *spill.Dir, secure *certificate.Mutual, log *slog.Logger) (err error) {
 	g.console, err = console.New(console.Options{
-		Server: g.SQL, Hosts: c.names(), Files: files, Traffic: g.Traffic, Logger: log,
+		Server: g.SQL, Hosts: c.names(), Files: files, Memory: g.SQL.Memory(), Traffic: g.Traffic, Logger: log,
 		Scheduling: &console.Scheduling{PD: g.cluster.PD(), Administer: g.SQL.Administer},
 	})
 	if err != nil {

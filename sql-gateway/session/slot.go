@@ -1,7 +1,6 @@
 package session
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -105,9 +104,9 @@ func (s *Session) ReserveCommand(ctx context.Context, c wire.LargeCommand) error
 	if p, ok := c.Executes.(*prepared); ok {
 		head = p.text[:min(len(p.text), longText)]
 	}
-	inserts := c.Arrived && s.startsWith(head, "insert", "replace")
-	if c.Arrived && !inserts { // the rows of these get no syntax tree
-		c.Bytes += listItemBytes * bytes.Count(c.Text, []byte(","))
+	inserts := s.startsWith(head, "insert", "replace")
+	if !inserts { // the rows of these get no syntax tree
+		c.Bytes += listItemBytes * c.Commas
 	}
 	return s.waitListed(ctx, unparsed, s.unparsedTimeLimit(head, c.Prepares), func(ctx context.Context) error {
 		return s.admitted.ReservePacket(ctx, admission.PacketRequest{

@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/internal/taskgroup"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -67,6 +68,9 @@ func (s *Server) Connect(quiet bool, from net.Addr) (client net.Conn, id uint64)
 // ServePeer serves a connection that another gateway has opened with Config.DialPeer.
 func (s *Server) ServePeer(nc net.Conn) { s.serveConn(nc, false, nil) }
 
+// Memory returns the account for the large messages and files of other protocols.
+func (s *Server) Memory() charge.Account { return s.cfg.Memory.Values() }
+
 // Relay makes a connection within the process for a client of another protocol, and returns its id.
 func (s *Server) Relay(r *wire.Relay) (client net.Conn, id uint64) {
 	client, served := net.Pipe()
@@ -87,6 +91,7 @@ func (s *Server) serveConn(nc net.Conn, quiet bool, relay *wire.Relay) uint64 {
 	return s.gw.Connections.Accept(nc, s.gw.Peers.Member.Number(), quiet, func(id uint64) {
 		_, relayed := nc.(*relayedConn)
 		conn := wire.NewConn(id, nc, backend{s, relayed}, s.gw.Log)
+		conn.Spool(&s.spooler)
 		conn.CountIn(&s.gw.Connections.Totals.Traffic)
 		if !relayed {
 			conn.TrustProxies(s.cfg.Proxies)

@@ -42,6 +42,7 @@ import (
 	"github.com/scree-db/scree/sql-gateway/observe/insight"
 	"github.com/scree-db/scree/sql-gateway/parse/redact"
 	"github.com/scree-db/scree/sql-gateway/planner/bind"
+	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 	"github.com/scree-db/scree/sql-gateway/session"
 	"github.com/scree-db/scree/sql-gateway/sqlerr"
 )
@@ -53,6 +54,7 @@ type Server struct {
 	gw        *session.Gateway
 	lease     *liveness.Lease
 	listeners listeners
+	spooler   wire.Spooler
 	jobs      *jobs.Jobs
 	sessions  sync.Map // *session.Session by connection ID; see Administer
 	// interrupted is cancelled before the context of the gateway's tasks, when shutdown interrupts the remaining statements.
@@ -60,6 +62,9 @@ type Server struct {
 	interrupted context.Context
 	interrupt   context.CancelFunc
 }
+
+// spoolShare gives commands on their way 1/8 as much memory as operators have.
+const spoolShare = 8
 
 // New opens the catalog and the listener, and joins the cluster. In a new cluster it creates the databases mysql and test.
 func New(cfg Config) (_ *Server, err error) {
@@ -79,6 +84,7 @@ func New(cfg Config) (_ *Server, err error) {
 		}
 	}()
 	s := &Server{cfg: cfg, gw: g, listeners: listeners{main: cfg.Listener, socket: cfg.Socket, log: g.Log}}
+	s.spooler.Dir, s.spooler.Limit = cfg.Spill, func() int64 { return cfg.Memory.Limit() / spoolShare }
 	s.interrupted, s.interrupt = context.WithCancel(g.Tasks.Context())
 	if s.lease, err = peers.AcquireLease(g.Tasks.Context(), cfg.Etcd, g.Client, g.Log); err != nil {
 		return nil, err

@@ -14,6 +14,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/internal/net/crosssite"
 	"github.com/scree-db/scree/sql-gateway/observe/diagnosis"
 	"github.com/scree-db/scree/sql-gateway/observe/history"
@@ -42,6 +43,8 @@ type Options struct {
 	Hosts []string
 	// Files is where files are until they are tables; nil: they cannot be sent.
 	Files *spill.Dir
+	// Memory is charged for large requests, and for reading files; nil: they are not limited.
+	Memory charge.Account
 	// Scheduling is nil if the page Scheduling is not supported.
 	Scheduling *Scheduling
 	// Traffic is what the gateway reads and writes; nil: there is no heat map.
@@ -56,6 +59,7 @@ type Console struct {
 	log     *slog.Logger
 	recent  *recent
 	uploads *uploads
+	memory  charge.Account
 	links   sync.Map // of downloads: ticket to chan receiver
 	mux     *http.ServeMux
 }
@@ -72,9 +76,9 @@ func New(o Options) (*Console, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Console{server: o.Server, log: o.Logger, recent: newRecent(o.Server, o.Traffic), mux: http.NewServeMux()}
+	c := &Console{server: o.Server, memory: o.Memory, log: o.Logger, recent: newRecent(o.Server, o.Traffic), mux: http.NewServeMux()}
 	c.Handler = crosssite.NewGuard(o.Hosts...).ProtectPage(http.HandlerFunc(c.serve))
-	c.uploads = &uploads{dir: o.Files, log: o.Logger, files: make(map[string]*upload)}
+	c.uploads = &uploads{dir: o.Files, memory: o.Memory, log: o.Logger, files: make(map[string]*upload)}
 	c.mux.Handle("GET /", http.FileServerFS(web))
 	c.mux.HandleFunc("GET /api/load", c.load)
 	c.mux.HandleFunc("GET /api/cluster/load", c.loadOfCluster)

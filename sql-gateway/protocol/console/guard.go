@@ -3,6 +3,8 @@ package console
 import (
 	"net/http"
 	"strings"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 // requiredHeader must be in every request below /api/. A page of another origin cannot add it without the server's permission, so it
@@ -16,6 +18,12 @@ func (c *Console) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	setHeaders(w.Header())
+	if r.Method == http.MethodPost && r.URL.Path != "/api/files" { // a file goes to the disk
+		body := &chargedBody{ReadCloser: r.Body, held: charge.Held{Account: c.memory}}
+		defer body.held.Release()
+		r = r.WithContext(r.Context())
+		r.Body = body
+	}
 	c.mux.ServeHTTP(w, r)
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/scree-db/scree/executor/spill"
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/sql-gateway/files/fileimport"
 	"github.com/scree-db/scree/sql-gateway/files/tabular"
 )
@@ -40,8 +41,9 @@ type upload struct {
 // handlers share it. mu guards next and files. A file is deleted from disk once it has been removed from files and no request is
 // reading it.
 type uploads struct {
-	dir *spill.Dir
-	log *slog.Logger
+	dir    *spill.Dir
+	memory charge.Account
+	log    *slog.Logger
 
 	mu    sync.Mutex
 	next  int
@@ -64,7 +66,8 @@ func (u *uploads) add(user, name string, body io.Reader) (id string, err error) 
 	u.evictLocked()
 	u.next++
 	id = fmt.Sprint(u.next)
-	u.files[id] = &upload{user: user, file: file, File: tabular.File{Name: name, Open: file.Open}, used: time.Now()}
+	readable := tabular.File{Name: name, Open: file.Open, Memory: u.memory}
+	u.files[id] = &upload{user: user, file: file, File: readable, used: time.Now()}
 	return id, nil
 }
 

@@ -7,6 +7,10 @@ import (
 
 	pb "github.com/apache/arrow/go/v17/arrow/flight/gen/flight"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/scree-db/scree/internal/charge"
 )
 
 // call is the state of one authenticated gRPC call.
@@ -17,6 +21,9 @@ type call struct {
 	hasToken bool
 	// occupies is the session whose running statement reads the call's stream, or nil; see upload.go.
 	occupies *session
+	// arrivals is its connection, and messages the charge for what it has received; see memory.go.
+	arrivals *arrivals
+	messages charge.Held
 }
 
 type callKey struct{}
@@ -51,11 +58,12 @@ func (s *Service) serve(ctx context.Context, handshake bool, handle func(context
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	ctx = context.WithValue(ctx, callKey{}, &call{client: c, cancel: cancel, hasToken: id.token != ""})
+	defer arrivalsOf(ctx).begin(callOf(ctx))()
 	if err = c.followDatabaseHeader(ctx); err == nil {
 		err = handle(ctx)
 	}
-	if err != nil && errors.Is(context.Cause(ctx), errRolledBack) {
-		return errRolledBack
+	if cause := context.Cause(ctx); err != nil && (errors.Is(cause, errRolledBack) || status.Code(cause) == codes.ResourceExhausted) {
+		return cause
 	}
 	return statusOf(err)
 }
@@ -69,7 +77,7 @@ func (s *Service) serviceDesc() *grpc.ServiceDesc {
 		d.Methods[i].Handler = func(srv any, ctx context.Context, read func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 			var response any
 			err := s.serve(ctx, false, func(ctx context.Context) (err error) {
-				response, err = method.Handler(srv, ctx, read, nil)
+				response, err = method.Handler(srv, ctx, func(m any) error { return receive(ctx, m, read) }, nil)
 				return err
 			})
 			return response, err

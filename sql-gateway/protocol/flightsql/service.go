@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/flight/flightsql"
 	"google.golang.org/grpc"
 
+	"github.com/scree-db/scree/internal/charge"
 	"github.com/scree-db/scree/internal/net/channel"
 	"github.com/scree-db/scree/sql-gateway/protocol/wire"
 )
@@ -26,6 +27,8 @@ type Gateway interface {
 	// TLS returns the TLS configuration for a new connection, or nil if TLS is disabled.
 	TLS() *tls.Config
 	Version() string
+	// Memory is charged for large messages.
+	Memory() charge.Account
 }
 
 // messageMax returns the size limit of a message from a client, such as a batch of parameters or rows. That is the limit of a
@@ -59,7 +62,7 @@ func Start(addr string, g Gateway, log *slog.Logger) (*Service, error) {
 		grpc.StatsHandler(connTracker{}), grpc.WaitForHandlers(true), grpc.StreamInterceptor(s.interceptStream),
 	)
 	s.grpc.RegisterService(s.serviceDesc(), server{flightsql.NewFlightServer(s)})
-	go func() { s.served <- s.grpc.Serve(s.listener) }()
+	go func() { s.served <- s.grpc.Serve(meteredListener{s.listener, g.Memory()}) }()
 	return s, nil
 }
 

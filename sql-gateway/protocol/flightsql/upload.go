@@ -46,27 +46,31 @@ func (c *client) cancelUploads(txn string) {
 	}
 }
 
-// RecvMsg implements grpc.ServerStream. While the call occupies a session, it returns early if the call is cancelled or has
-// stalled. The handler then fails without using m, and the end of the call ends the read.
-func (s *callStream) RecvMsg(m any) error {
-	occupied := callOf(s.ctx).occupies
-	if occupied == nil {
-		return s.ServerStream.RecvMsg(m)
-	}
-	received := make(chan error, 1)
-	go func() { received <- s.ServerStream.RecvMsg(m) }()
-	ticker := time.NewTicker(stallMax)
-	defer ticker.Stop()
-	for {
-		select {
-		case err := <-received:
-			return err
-		case <-s.ctx.Done():
-			return context.Cause(s.ctx)
-		case <-ticker.C:
-			if occupied.lock.waiters.Load() > 0 || occupied.txnLock.waiters.Load() > 0 {
-				return errStalled
+// RecvMsg implements grpc.ServerStream.
+func (s *callStream) RecvMsg(m any) error { return receive(s.ctx, m, s.ServerStream.RecvMsg) }
+
+// receive reads the next message of the call of ctx into m. It returns early if the call is cancelled, or has stalled while it
+// occupies a session. The handler then fails without using m, and the end of the call ends the read.
+func receive(ctx context.Context, m any, read func(any) error) error {
+	c := callOf(ctx)
+	return c.charged(m, func() error {
+		received := make(chan error, 1)
+		go func() { received <- read(m) }()
+		var ticks <-chan time.Time
+		if c.occupies != nil {
+			ticks = time.Tick(stallMax)
+		}
+		for {
+			select {
+			case err := <-received:
+				return err
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			case <-ticks:
+				if c.occupies.lock.waiters.Load() > 0 || c.occupies.txnLock.waiters.Load() > 0 {
+					return errStalled
+				}
 			}
 		}
-	}
+	})
 }

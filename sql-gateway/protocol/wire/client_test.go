@@ -138,10 +138,10 @@ func TestParams(t *testing.T) {
 func TestTypesSentOnce(t *testing.T) {
 	st := &statement{sql: &fakeStatement{res: fakeResult{params: 2}}}
 	first := []byte{0, 1, column.TypeTiny, 0, column.TypeVarString, 0, 5, 1, 'a'}
-	args, err := st.decodeParams(&cursor{b: first}, time.UTC, nil)
+	args, err := st.decodeParams(&cursor{b: first}, nil, time.UTC, nil)
 	require.NoError(t, err)
 	require.Equal(t, int64(5), args[0].Value.Int64())
-	args, err = st.decodeParams(&cursor{b: []byte{2, 0, 6}}, time.UTC, nil)
+	args, err = st.decodeParams(&cursor{b: []byte{2, 0, 6}}, nil, time.UTC, nil)
 	require.NoError(t, err)
 	require.Equal(t, int64(6), args[0].Value.Int64())
 	require.True(t, args[1].Value.IsNull())

@@ -50,6 +50,7 @@ func (c *Conn) nextCommand(ctx context.Context) (b []byte, refusal, err error) {
 	c.net.await(c.session.Timeouts())
 	if z, ok := c.io.w.(*compressed); ok {
 		z.seq = 0
+		z.release()
 	}
 	size, err := c.io.readHeader()
 	if err != nil {
@@ -57,8 +58,8 @@ func (c *Conn) nextCommand(ctx context.Context) (b []byte, refusal, err error) {
 	}
 	if size >= readBufferSize && size <= c.io.limit {
 		b, refusal, err = c.readLarge(ctx, size)
-	} else {
-		b, err = c.io.readRest(size, c.io.limit)
+	} else if b, err = c.io.readRest(size); err == nil && len(b) > 0 && b[0] == mysql.ComStmtExecute {
+		refusal, err = c.reserve(ctx, b, size, 0) // for its long data
 	}
 	if err != nil {
 		return nil, nil, c.protocolError(err)
@@ -303,6 +304,7 @@ func (c *Conn) changeUser(ctx context.Context, arg []byte) error {
 	if err := in.err(); err != nil {
 		return err
 	}
+	c.io.limit = handshakeLimit // until the next command
 	if err := c.login(ctx, h); err != nil {
 		return stream(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/klauspost/compress/zlib"
@@ -15,6 +16,8 @@ const (
 	compressedHeader = 7
 	// compressMin is the size below which a payload is sent as it is.
 	compressMin = 50
+	// frameMax bounds the frames that are sent, and those that are received into memory. Larger ones are spooled.
+	frameMax = 128 << 10
 )
 
 // compressed is the layer that CLIENT_COMPRESS and CLIENT_ZSTD_COMPRESSION_ALGORITHM put below packets: frames of up to 16 MiB,
@@ -23,7 +26,9 @@ type compressed struct {
 	rw    io.ReadWriter
 	codec codec
 	seq   uint8
-	in    bytes.Reader
+	in    io.LimitedReader // the rest of the inside of the current frame
+	small bytes.Reader
+	large spool
 	buf   []byte
 	raw   []byte
 	out   bytes.Buffer
@@ -35,18 +40,37 @@ type codec interface {
 	compress(out *bytes.Buffer, p []byte) error
 	// decompress returns the inside of a frame, which has to be of the given size. It may use the memory of buf.
 	decompress(buf, frame []byte, size int) ([]byte, error)
+	// decompressTo is decompress for a large frame. It writes at most size bytes.
+	decompressTo(out io.Writer, frame io.Reader, size int) error
 }
 
-func newCompressed(rw io.ReadWriter, c codec) *compressed { return &compressed{rw: rw, codec: c} }
+func newCompressed(rw io.ReadWriter, c codec, s *Spooler) *compressed {
+	return &compressed{rw: rw, codec: c, large: spool{of: s}}
+}
 
 // Read returns bytes of the inside of frames.
 func (c *compressed) Read(p []byte) (int, error) {
-	for c.in.Len() == 0 {
+	for c.in.N == 0 {
 		if err := c.fill(); err != nil {
 			return 0, err
 		}
 	}
-	return c.in.Read(p)
+	n, err := c.in.Read(p)
+	if c.in.N == 0 {
+		c.in.R = nil
+		return n, c.large.Close()
+	}
+	return n, unexpected(err)
+}
+
+// release is packets.release for the frames.
+func (c *compressed) release() {
+	if c.out.Cap() > idleBufferMax {
+		c.out = bytes.Buffer{}
+	}
+	if c.in.N == 0 && max(cap(c.raw), cap(c.buf)) > idleBufferMax {
+		c.raw, c.buf, c.small = nil, nil, bytes.Reader{}
+	}
 }
 
 func (c *compressed) fill() error {
@@ -59,19 +83,46 @@ func (c *compressed) fill() error {
 	}
 	c.seq++
 	size, inside := uint24(h[0:]), uint24(h[4:])
-	var err error
-	if c.raw, err = readBounded(c.rw, c.raw[:0], size); err != nil {
-		return err
-	}
 	if inside == 0 {
-		c.in.Reset(c.raw)
+		c.in = io.LimitedReader{R: c.rw, N: int64(size)}
 		return nil
 	}
-	if c.buf, err = c.codec.decompress(c.buf[:0], c.raw, inside); err != nil {
+	read := c.readSmall
+	if max(size, inside) > frameMax {
+		read = c.readLarge
+	}
+	r, err := read(size, inside)
+	if err != nil {
 		return fmt.Errorf("compressed packet: %w", err)
 	}
-	c.in.Reset(c.buf)
+	c.in = io.LimitedReader{R: r, N: int64(inside)}
 	return nil
+}
+
+func (c *compressed) readSmall(size, inside int) (_ io.Reader, err error) {
+	if c.raw, err = readBounded(c.rw, c.raw[:0], size); err != nil {
+		return nil, err
+	}
+	c.buf, err = c.codec.decompress(c.buf[:0], c.raw, inside)
+	c.small.Reset(c.buf)
+	return &c.small, err
+}
+
+// readLarge decompresses a frame only when all of it has arrived, so that no decompressor waits for a slow client.
+func (c *compressed) readLarge(size, inside int) (_ io.Reader, err error) {
+	raw := spool{of: c.large.of}
+	defer func() { err = errors.Join(err, raw.Close()) }()
+	if _, err := io.CopyN(&raw, c.rw, int64(size)); err != nil {
+		return nil, unexpected(err)
+	}
+	frame, err := raw.reader()
+	if err != nil {
+		return nil, err
+	}
+	if err := c.codec.decompressTo(&c.large, frame, inside); err != nil {
+		return nil, unexpected(err)
+	}
+	return c.large.reader()
 }
 
 // readBounded appends size bytes of r to buf, growing it as they come.
@@ -94,7 +145,7 @@ func uint24(b []byte) int { return int(b[0]) | int(b[1])<<8 | int(b[2])<<16 }
 func (c *compressed) Write(p []byte) (int, error) {
 	written := 0
 	for len(p) > 0 {
-		n := min(len(p), maxPayload)
+		n := min(len(p), frameMax)
 		if err := c.writeFrame(p[:n]); err != nil {
 			return written, err
 		}
@@ -128,19 +179,25 @@ func (c *compressed) writeFrame(p []byte) error {
 }
 
 // zlibCodec is that of CLIENT_COMPRESS.
-type zlibCodec struct {
-	r io.ReadCloser
-	w *zlib.Writer
+type zlibCodec struct{ r io.ReadCloser }
+
+// zlibWriters has the compressors, of about 1 MiB each, that no connection is using.
+var zlibWriters = sync.Pool{New: func() any { return zlib.NewWriter(nil) }}
+
+func (*zlibCodec) compress(out *bytes.Buffer, p []byte) error {
+	w := zlibWriters.Get().(*zlib.Writer)
+	defer zlibWriters.Put(w)
+	w.Reset(out)
+	_, err := w.Write(p)
+	return errors.Join(err, w.Close())
 }
 
-func (z *zlibCodec) compress(out *bytes.Buffer, p []byte) error {
-	if z.w == nil {
-		z.w = zlib.NewWriter(out)
-	} else {
-		z.w.Reset(out)
+func (*zlibCodec) decompressTo(out io.Writer, frame io.Reader, size int) error {
+	r, err := zlib.NewReader(frame)
+	if err == nil {
+		_, err = io.CopyN(out, r, int64(size))
 	}
-	_, err := z.w.Write(p)
-	return errors.Join(err, z.w.Close())
+	return err
 }
 
 func (z *zlibCodec) decompress(buf, frame []byte, size int) ([]byte, error) {
@@ -176,8 +233,32 @@ func newZstdCodec(level int) (*zstdCodec, error) {
 // All connections share the memory of these: one *zstd.Encoder for each level, and the decoder.
 var (
 	zstdWriters sync.Map
-	zstdReader  = sync.OnceValues(func() (*zstd.Decoder, error) { return zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxPayload)) })
+	zstdReader  = sync.OnceValues(func() (*zstd.Decoder, error) {
+		return zstd.NewReader(nil, zstd.WithDecoderMaxMemory(maxPayload), zstd.WithDecodeAllCapLimit(true))
+	})
 )
+
+// zstdWindows has an element for each large frame that is being decompressed. Its window may have 16 MiB.
+var zstdWindows = make(chan struct{}, 2)
+
+func (*zstdCodec) decompressTo(out io.Writer, frame io.Reader, size int) error {
+	zstdWindows <- struct{}{}
+	defer func() { <-zstdWindows }()
+	r, err := zstd.NewReader(frame, zstd.WithDecoderMaxMemory(maxPayload+1), zstd.WithDecoderConcurrency(1))
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if _, err := io.CopyN(out, r, int64(size)); err != nil {
+		return err
+	}
+	if more, err := io.CopyN(io.Discard, r, 1); more > 0 {
+		return fmt.Errorf("more than %d bytes, as its header says", size)
+	} else if !errors.Is(err, io.EOF) {
+		return err
+	}
+	return nil
+}
 
 func (z *zstdCodec) compress(out *bytes.Buffer, p []byte) error {
 	_, err := out.Write(z.w.EncodeAll(p, out.AvailableBuffer()))
@@ -189,7 +270,7 @@ func (z *zstdCodec) decompress(buf, frame []byte, size int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	inside, err := r.DecodeAll(frame, buf)
+	inside, err := r.DecodeAll(frame, slices.Grow(buf, size))
 	if err == nil && len(inside) != size {
 		err = fmt.Errorf("%d bytes, not %d as its header says", len(inside), size)
 	}

@@ -17,7 +17,7 @@ import (
 // startFrames turns on compression for the rest of the connection. The client then numbers packets as the C client does: it
 // continues from the sequence number of the last frame, which is unrelated to those of the packets inside the frame.
 func (c *rawClient) startFrames(z codec) {
-	frames := newCompressed(c.net, z)
+	frames := newCompressed(c.net, z, new(Spooler))
 	c.r.Reset(frames)
 	c.w, c.framed = frames, true
 }

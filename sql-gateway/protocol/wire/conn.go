@@ -60,7 +60,7 @@ type Session interface {
 	Timeouts() Timeouts
 	// MaxPacket is the session's max_allowed_packet in bytes.
 	MaxPacket() int
-	// ReserveCommand waits for the memory of a large command: before it is read, and again when all of it has arrived.
+	// ReserveCommand waits for the memory of a large command, when all of it has arrived, and before it is loaded.
 	ReserveCommand(ctx context.Context, c LargeCommand) error
 	// EndCommand follows each command, also one that was refused. abandoned is set if its client has disconnected meanwhile.
 	EndCommand(abandoned bool)
@@ -103,6 +103,7 @@ type Conn struct {
 	id      uint64
 	net     *socket
 	io      *packets
+	spooler *Spooler
 	backend Backend
 	log     *slog.Logger
 	version string
@@ -128,7 +129,7 @@ type Conn struct {
 func NewConn(id uint64, nc net.Conn, b Backend, log *slog.Logger) *Conn {
 	s := newSocket(direct.Wrap(nc))
 	return &Conn{
-		id: id, net: s, io: newPackets(s, handshakeLimit), backend: b, log: log,
+		id: id, net: s, io: newPackets(s, handshakeLimit), spooler: new(Spooler), backend: b, log: log,
 		version: b.Version(), client: nc.RemoteAddr(), stmts: make(map[uint32]*statement),
 	}
 }
@@ -211,6 +212,9 @@ func (c *Conn) Serve(ctx context.Context) error {
 		return quiet(err)
 	}
 	defer c.closeStatements()
+	if z, ok := c.io.w.(*compressed); ok {
+		defer c.discard(&z.large)
+	}
 	return quiet(c.commands(ctx))
 }
 
@@ -292,7 +296,7 @@ func (c *Conn) startCompression() error {
 			return fmt.Errorf("compression: %w", err)
 		}
 	}
-	stream := newCompressed(c.stream(), z)
+	stream := newCompressed(c.stream(), z, c.spooler)
 	c.io.r.Reset(stream)
 	c.io.w, c.io.framed = stream, true
 	return nil

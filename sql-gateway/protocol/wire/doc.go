@@ -11,8 +11,8 @@
 //	handshake.go    greeting, handshake response, connection attributes
 //	auth.go         mysql_native_password, caching_sha2_password (with RSA), switching between them
 //	command.go      the command loop
-//	large.go        commands that wait for memory before they are read
-//	statement.go    prepared statements, long data; execute.go decodes their parameters, fetch.go serves cursors
+//	large.go        commands that wait for memory before they are loaded; spool.go keeps them meanwhile
+//	statement.go    prepared statements; execute.go and longdata.go have their parameters, fetch.go serves cursors
 //	replication.go  the commands of readers of the binary log
 //	writer.go       OK, ERR, EOF, result sets; row.go encodes rows from column batches
 //	exactfloat.go   floats without display rounding, for clients that ask for them

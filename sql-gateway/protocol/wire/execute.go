@@ -18,7 +18,7 @@ import (
 // decodeParams reads the values of COM_STMT_EXECUTE: a bitmap of NULLs, a flag that says whether types follow, the
 // types, the values. Without types those of the last execution hold. No value aliases the packet, whose buffer the next
 // command overwrites: a cached plan or a variable may keep a value. The result is in room if it fits.
-func (st *statement) decodeParams(in *cursor, loc *time.Location, room []Param) ([]Param, error) {
+func (st *statement) decodeParams(in *cursor, long map[int][]byte, loc *time.Location, room []Param) ([]Param, error) {
 	n := st.sql.NumParams()
 	if n == 0 {
 		return nil, in.err()
@@ -31,8 +31,8 @@ func (st *statement) decodeParams(in *cursor, loc *time.Location, room []Param) 
 	for i := range args {
 		typ, unsigned := st.types[2*i], st.types[2*i+1]&0x80 != 0
 		switch {
-		case st.long != nil && st.long[i] != nil:
-			args[i] = stringParam(st.long[i], isBlob(typ))
+		case long != nil && long[i] != nil:
+			args[i] = stringParam(long[i], isBlob(typ))
 		case nulls[i/8]&(1<<(i%8)) != 0:
 			args[i] = Param{Type: nullType}
 		default:
@@ -41,6 +41,9 @@ func (st *statement) decodeParams(in *cursor, loc *time.Location, room []Param) 
 	}
 	return args, in.err()
 }
+
+// typesSize bounds what decodeTypes reads.
+func (st *statement) typesSize() int { return 3*st.sql.NumParams() + 1 }
 
 // decodeTypes reads the part before the values, and returns its bitmap of NULLs.
 func (st *statement) decodeTypes(in *cursor) (nulls []byte) {

@@ -20,20 +20,23 @@ import (
 	"github.com/scree-db/scree/codec/column"
 	"github.com/scree-db/scree/codec/datum"
 	"github.com/scree-db/scree/executor"
+	"github.com/scree-db/scree/executor/spill"
 )
 
 // fakeServer answers clients from a table of canned results, and remembers what it was asked.
 type fakeServer struct {
-	memory   chan struct{} // see delayedCommand
-	t        *testing.T
-	addr     string
-	tls      *tls.Config
-	proxies  []netip.Prefix
-	accounts map[string]Account
-	results  map[string]fakeResult
-	opened   chan *fakeSession
-	timeouts Timeouts
-	events   [][]byte // of the binary log
+	reservations atomic.Int32
+	spooler      Spooler
+	files        spill.MemFS // of spooler
+	t            *testing.T
+	addr         string
+	tls          *tls.Config
+	proxies      []netip.Prefix
+	accounts     map[string]Account
+	results      map[string]fakeResult
+	opened       chan *fakeSession
+	timeouts     Timeouts
+	events       [][]byte // of the binary log
 	// collation is that of text in results.
 	collation uint16
 	// refusedValues is set if the last refused command has named its prepared statement.
@@ -72,11 +75,14 @@ type fakeSession struct {
 	closed                   chan struct{}
 }
 
+const spoolerLimit = 200 << 10
+
 func startFake(t *testing.T, proxies ...netip.Prefix) *fakeServer {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	f := &fakeServer{t: t, proxies: proxies, addr: l.Addr().String(), results: make(map[string]fakeResult),
 		accounts: map[string]Account{"root": {Plugin: mysql.AuthCachingSha2Password}}, opened: make(chan *fakeSession, 100)}
+	f.spooler.Dir, f.spooler.Limit = spill.NewDir(&f.files, "spool", 0), func() int64 { return spoolerLimit }
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
@@ -105,6 +111,7 @@ func (f *fakeServer) accept(ctx context.Context, l net.Listener) {
 		n++
 		conn := NewConn(n, nc, f, slog.New(slog.DiscardHandler))
 		conn.TrustProxies(f.proxies)
+		conn.Spool(&f.spooler)
 		go func() {
 			_ = conn.Serve(ctx) // failures show at the client
 			ended <- struct{}{}
@@ -248,16 +255,17 @@ func (s *fakeSession) Status() uint16 {
 func (s *fakeSession) Timeouts() Timeouts        { return s.srv.timeouts }
 func (s *fakeSession) EndCommand(abandoned bool) { s.abandoned.Store(abandoned) }
 
-// The session has no memory for a command of about refusedCommand bytes. One of about delayedCommand waits for fakeServer.memory.
+// The session has no memory for a command of about refusedCommand bytes. One of about delayedCommand waits until its client leaves.
 const refusedCommand, delayedCommand = 777 << 10, 33 << 10
 
-func (s *fakeSession) ReserveCommand(_ context.Context, c LargeCommand) error {
+func (s *fakeSession) ReserveCommand(ctx context.Context, c LargeCommand) error {
+	s.srv.reservations.Add(1)
 	switch c.Bytes >> 10 {
 	case refusedCommand >> 10:
 		s.srv.refusedValues.Store(c.Executes != nil)
 		return mysql.NewErr(mysql.ErrOutofMemory, c.Bytes)
 	case delayedCommand >> 10:
-		<-s.srv.memory
+		<-ctx.Done()
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func FuzzParams(f *testing.F) {
 	f.Add([]byte{3, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		st := &statement{sql: &fakeStatement{res: fakeResult{params: 2}}}
-		args, err := st.decodeParams(&cursor{b: b}, time.UTC, nil)
+		args, err := st.decodeParams(&cursor{b: b}, nil, time.UTC, nil)
 		if err != nil {
 			require.ErrorIs(t, err, errMalformed)
 			return
@@ -48,11 +48,11 @@ func FuzzPackets(f *testing.F) {
 		p := newPackets(&stream, 1<<20)
 		switch algorithm {
 		case "zlib":
-			p = newPackets(newCompressed(&stream, new(zlibCodec)), 1<<20)
+			p = newPackets(newCompressed(&stream, new(zlibCodec), new(Spooler)), 1<<20)
 		case "zstd":
 			z, err := newZstdCodec(3)
 			require.NoError(t, err)
-			p = newPackets(newCompressed(&stream, z), 1<<20)
+			p = newPackets(newCompressed(&stream, z, new(Spooler)), 1<<20)
 		}
 		for range 10 {
 			if _, err := p.read(); err != nil {

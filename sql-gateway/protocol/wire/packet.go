@@ -65,25 +65,21 @@ func (p *packets) read() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.readRest(size, p.limit)
+	return p.readRest(size)
 }
 
-// readRest is read after the first header. It returns only the first keep bytes.
-func (p *packets) readRest(size, keep int) (_ []byte, err error) {
+// readRest is read after the first header.
+func (p *packets) readRest(size int) (_ []byte, err error) {
 	if cap(p.in) > keepInputSize {
 		p.in = nil
 	}
 	p.in = p.in[:0]
 	for total := size; ; total += size {
-		if total > p.limit {
-			return nil, fmt.Errorf("%w: more than %d bytes", errTooLarge, p.limit)
-		}
-		kept := min(size, keep-len(p.in))
-		if p.in, err = readBounded(p.r, p.in, kept); err != nil {
+		if err := p.checkSize(total); err != nil {
 			return nil, err
 		}
-		if _, err := p.r.Discard(size - kept); err != nil {
-			return nil, unexpected(err)
+		if p.in, err = readBounded(p.r, p.in, size); err != nil {
+			return nil, err
 		}
 		if size < maxPayload {
 			return p.in, nil
@@ -92,6 +88,43 @@ func (p *packets) readRest(size, keep int) (_ []byte, err error) {
 			return nil, err
 		}
 	}
+}
+
+func (p *packets) checkSize(total int) error {
+	if total > p.limit {
+		return fmt.Errorf("%w: more than %d bytes", errTooLarge, p.limit)
+	}
+	return nil
+}
+
+// payload is readRest as a stream, which holds no memory.
+func (p *packets) payload(size int) *payload {
+	return &payload{p: p, left: size, total: size, continues: size == maxPayload}
+}
+
+type payload struct {
+	p           *packets
+	left, total int
+	continues   bool // another packet follows
+}
+
+// Read implements io.Reader.
+func (r *payload) Read(b []byte) (n int, err error) {
+	for r.left == 0 {
+		if !r.continues {
+			return 0, io.EOF
+		}
+		if r.left, err = r.p.readHeader(); err != nil {
+			return 0, unexpected(err)
+		}
+		r.total, r.continues = r.total+r.left, r.left == maxPayload
+	}
+	if err := r.p.checkSize(r.total); err != nil {
+		return 0, err
+	}
+	n, err = r.p.r.Read(b[:min(len(b), r.left)])
+	r.left -= n
+	return n, unexpected(err)
 }
 
 func (p *packets) readHeader() (int, error) {
@@ -122,10 +155,9 @@ func (p *packets) begin() {
 func (p *packets) end() error {
 	payload := len(p.out) - p.open - headerSize
 	if payload >= maxPayload {
-		p.split()
-	} else {
-		p.putHeader(p.open, payload)
+		return p.sendSplit()
 	}
+	p.putHeader(p.open, payload)
 	p.open = len(p.out)
 	if len(p.out) >= flushSize {
 		return p.flush()
@@ -143,19 +175,17 @@ func (p *packets) putHeader(at, size int) {
 	p.seq++
 }
 
-// split cuts an open packet of 16 MiB or more into full packets and a shorter, perhaps empty, last one.
-func (p *packets) split() {
-	payload := append([]byte(nil), p.out[p.open+headerSize:]...)
-	p.out = p.out[:p.open]
-	for {
-		n := min(len(payload), maxPayload)
-		at := len(p.out)
-		p.out = append(append(p.out, 0, 0, 0, 0), payload[:n]...)
+// sendSplit sends the sealed packets, and an open one of 16 MiB or more as full packets and a shorter, perhaps empty, last one. It
+// needs no copy, because each header overwrites bytes that have been sent.
+func (p *packets) sendSplit() error {
+	defer func() { p.out, p.open = nil, 0 }()
+	for from, at := 0, p.open; ; from = at {
+		n := min(len(p.out)-at-headerSize, maxPayload)
 		p.putHeader(at, n)
-		payload = payload[n:]
-		if n < maxPayload {
-			return
+		if _, err := p.w.Write(p.out[from : at+headerSize+n]); err != nil || n < maxPayload {
+			return err
 		}
+		at += n
 	}
 }
 

@@ -248,12 +248,6 @@ func (s *socket) readAhead() (ended bool) {
 	return false
 }
 
-// hasEnded reports whether the client has closed its connection behind what has been read. No watch may be running.
-func (s *socket) hasEnded() bool {
-	const arrival = 2 * time.Millisecond // of an end that was queued behind the last bytes
-	return s.setReadBy(time.Now().Add(arrival)) != nil || s.readAhead()
-}
-
 // enterWatch reports whether the watch is wanted: the command that runs is the one that ran when the timer fired before. From then on stopWatch
 // waits for ended.
 func (s *socket) enterWatch(ended chan struct{}) bool {

@@ -26,11 +26,7 @@ type statement struct {
 	sql Statement
 	// types are the parameter types of the last execution that sent some: 2 bytes each. Clients send them once.
 	types []byte
-	// long holds what COM_STMT_SEND_LONG_DATA brought by parameter; nil entries had none. A failure there is reported
-	// by the next execution, as the command itself has no answer.
-	long    [][]byte
-	longErr error
-	size    int
+	long  longData
 
 	cursor *resultCursor // of the last execution; nil: none is open
 }
@@ -136,14 +132,14 @@ func (c *Conn) execute(ctx context.Context, arg []byte) error {
 	if err := st.closeCursor(); err != nil {
 		return err
 	}
-	defer st.clearLong()
-	if st.longErr != nil {
+	long, err := c.takeLongData(st)
+	if err != nil {
 		st.decodeTypes(&in) // the client does not repeat them
-		return st.longErr
+		return err
 	}
 	call := &c.call
 	defer func() { *call = executeCall{} }()
-	args, err := st.decodeParams(&in, c.session.Location(), call.args[:])
+	args, err := st.decodeParams(&in, long, c.session.Location(), call.args[:])
 	if err != nil {
 		return err
 	}
@@ -160,34 +156,6 @@ func (c *Conn) execute(ctx context.Context, arg []byte) error {
 	}
 	return w.Finish()
 }
-
-// longData appends to a parameter. The command has no answer, not even an error.
-func (c *Conn) longData(arg []byte) error {
-	in := cursor{b: arg}
-	st, err := c.find(&in, "mysqld_stmt_send_long_data")
-	n := int(in.uint16())
-	if err != nil || in.bad {
-		return nil
-	}
-	if n >= st.sql.NumParams() {
-		st.longErr = mysql.NewErr(mysql.ErrWrongArguments, "mysqld_stmt_send_long_data")
-		return nil
-	}
-	if st.size += len(in.b); st.size > c.session.MaxPacket() {
-		st.longErr = mysql.NewErr(mysql.ErrNetPacketTooLarge)
-		return nil
-	}
-	if st.long == nil {
-		st.long = make([][]byte, st.sql.NumParams())
-	}
-	if st.long[n] == nil {
-		st.long[n] = []byte{}
-	}
-	st.long[n] = append(st.long[n], in.b...)
-	return nil
-}
-
-func (st *statement) clearLong() { st.long, st.longErr, st.size = nil, nil, 0 }
 
 // closeStatement has no answer either.
 func (c *Conn) closeStatement(arg []byte) error {
@@ -209,6 +177,7 @@ func (c *Conn) drop(st *statement) {
 	if err := st.closeCursor(); err != nil {
 		c.log.Warn("close cursor", "connection", c.id, "err", err)
 	}
+	c.discard(&st.long)
 	st.sql.Close()
 	delete(c.stmts, st.id)
 }
@@ -219,6 +188,6 @@ func (c *Conn) resetStatement(arg []byte) error {
 	if err != nil {
 		return err
 	}
-	st.clearLong()
+	c.discard(&st.long)
 	return c.done(st.closeCursor())
 }

@@ -187,26 +187,25 @@ func (w *Writer) LocalFile(name string) (io.ReadCloser, error) {
 
 // localFile reads the packets of a file up to the empty one that ends it.
 type localFile struct {
-	p    *packets
-	rest []byte
-	end  bool
+	p      *packets
+	packet payload
+	end    bool
 }
 
 func (f *localFile) Read(b []byte) (int, error) {
-	for len(f.rest) == 0 {
-		if f.end {
-			return 0, io.EOF
+	for !f.end {
+		n, err := f.packet.Read(b)
+		if errors.Is(err, io.EOF) {
+			var size int
+			if size, err = f.p.readHeader(); err == nil {
+				f.packet, f.end = *f.p.payload(size), size == 0
+				continue
+			}
 		}
-		var err error
-		if f.rest, err = f.p.read(); err != nil {
-			f.end = true
-			return 0, stream(err)
-		}
-		f.end = len(f.rest) == 0
+		f.end = err != nil
+		return n, stream(err)
 	}
-	n := copy(b, f.rest)
-	f.rest = f.rest[n:]
-	return n, nil
+	return 0, io.EOF
 }
 
 // Close reads what is left, since the client sends it in any case.
