@@ -73,7 +73,9 @@ type Gateway struct {
 	ViewCache      *matview.Cache
 
 	// Resources and their limits.
-	Memory    *executor.Memory     // nil if there is no limit
+	Memory *executor.Memory // nil if there is no limit
+	// HeapLimit returns the memory limit of the Go runtime.
+	HeapLimit func() int64
 	Spill     *spill.Dir           // nil if statements cannot spill
 	Scheduler *scheduler.Scheduler // nil if statements run serially
 	Admission *admission.Queue

@@ -46,3 +46,15 @@ func TestLongStringsAreCharged(t *testing.T) {
 	require.NoError(t, tryExec(t, c.Conn, "do 1"))
 	require.Zero(t, a.memory.Values().Used())
 }
+
+// A statement that could not fit in the process is refused before it is parsed. Commas in strings and rows are no lists.
+func TestStatementsThatCannotFit(t *testing.T) {
+	parallel(t)
+	a := newAdmissionTest(t, func(s *Server) { s.gw.HeapLimit = func() int64 { return 7 << 20 } })
+	c, list := a.connect("create temporary table fits (v longtext)"), "1"+strings.Repeat(",1", 10_000)
+	require.ErrorContains(t, tryExec(t, c.Conn, "do 1 in ("+list+")"), "shorten its lists")
+	require.NoError(t, tryExec(t, c.Conn, "do length('"+list+"')"))
+	require.NoError(t, tryExec(t, c.Conn, "insert into fits values (1)"+strings.Repeat(",(1)", 10_000)))
+	requireCode(t, value.CodeMemoryQuota, tryExec(t, c.Conn, "insert into fits values ('"+strings.Repeat("x", 2<<20)+"')"))
+	require.NoError(t, tryExec(t, c.Conn, "insert into fits values ('"+strings.Repeat("x", 1<<19)+"')"))
+}

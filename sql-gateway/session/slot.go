@@ -92,6 +92,9 @@ const longText = 2 << 10
 
 // admitText precedes the parsing of a client's text. Its error is for the client.
 func (s *Session) admitText(ctx context.Context, text string, prepares bool) error {
+	if err := s.checkLists(text); err != nil {
+		return s.refuse(ctx, err)
+	}
 	if len(text) < longText || s.admitted.TryAcquireSlot() {
 		return nil
 	}
@@ -105,6 +108,11 @@ func (s *Session) ReserveCommand(ctx context.Context, c wire.LargeCommand) error
 		head = p.text[:min(len(p.text), longText)]
 	}
 	inserts := s.startsWith(head, "insert", "replace")
+	if inserts || s.startsWith(head, "update") {
+		if err := s.checkFits(writtenCopies*c.Bytes, "send fewer or shorter values"); err != nil {
+			return s.refuse(ctx, err)
+		}
+	}
 	if !inserts { // the rows of these get no syntax tree
 		c.Bytes += listItemBytes * c.Commas
 	}

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"runtime"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -138,6 +139,7 @@ func newGateway(cfg Config) (*session.Gateway, error) {
 		Memory:    cfg.Memory, Spill: cfg.Spill, Modules: cfg.Modules, Admission: admission.NewQueue(cfg.Memory),
 		Slots:       admission.NewSlots(runtime.GOMAXPROCS(0), overload.Measure),
 		Packets:     admission.NewPackets(runtime.GOMAXPROCS(0), cfg.Memory, overload.IsShortOfMemory),
+		HeapLimit:   func() int64 { return debug.SetMemoryLimit(-1) },
 		Governor:    resourcegroup.New(resourcegroup.Options{Now: time.Now, Sleep: clock.Sleep, Logger: log}),
 		Connections: connections.NewRegistry(recorder, log), Insight: recorder, Audit: cfg.Audit,
 		Peers: &peers.Cluster{Clock: cfg.Clock, Dial: cfg.DialPeer}, Etcd: cfg.Etcd, Cluster: cfg.Cluster, Instances: cfg.Instances,
