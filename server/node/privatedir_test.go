@@ -11,7 +11,8 @@ import (
 	"github.com/scree-db/scree/server/node"
 )
 
-// Only its owner can enter a data directory, whether it is new or from an earlier release. One like /tmp is refused and left alone.
+// Only its owner can enter a data directory, whether it is new, from an earlier release or the root of a tmpfs. The directory for
+// temporary files is refused and left alone.
 func TestDataDirectoriesArePrivate(t *testing.T) {
 	requireMode := func(dir string, want fs.FileMode) {
 		t.Helper()
@@ -19,10 +20,12 @@ func TestDataDirectoriesArePrivate(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, info.Mode().Perm())
 	}
-	old, shared := t.TempDir(), t.TempDir()
+	old, volume, shared := t.TempDir(), t.TempDir(), t.TempDir()
+	t.Setenv("TMPDIR", shared)
+	require.NoError(t, os.Chmod(volume, fs.ModeSticky|0o777))
 	require.NoError(t, os.Chmod(old, 0o755))
 	require.NoError(t, os.Chmod(shared, fs.ModeSticky|0o777))
-	for _, dir := range []string{old, filepath.Join(shared, "new")} {
+	for _, dir := range []string{old, volume, filepath.Join(shared, "new")} {
 		lock, err := node.LockDir(dir)
 		require.NoError(t, err)
 		require.NoError(t, lock.Unlock())
