@@ -102,9 +102,9 @@ func (c *Connection) SetBlocked(blocked bool) {
 	}
 }
 
-// ReservePacket waits for the memory of a command, unless it has enough already. Errors are those of Ticket.Wait.
+// ReservePacket waits for the memory of a command, in place of any that it has. Errors are those of Ticket.Wait.
 func (c *Connection) ReservePacket(ctx context.Context, r PacketRequest) error {
-	if c.packets == nil || c.packet != nil && c.packet.renew(r) {
+	if c.packets == nil {
 		return nil
 	}
 	c.setPacket(nil)

@@ -94,16 +94,6 @@ func (p *Packets) reserve(ctx context.Context, r PacketRequest) (*packet, error)
 	return k, nil
 }
 
-// renew reports whether the packet still has a reservation for r. Asking anew would count as a finished command in the window.
-func (k *packet) renew(r PacketRequest) bool {
-	k.queue.mu.Lock()
-	defer k.queue.mu.Unlock()
-	if r.Inserts {
-		k.life = insertTime
-	}
-	return k.state == admitted && int64(r.Bytes)*packetExpansion <= k.charged
-}
-
 func (k *packet) release() {
 	k.queue.memory.(*packetMemory).charged.Add(-k.charged)
 	k.Close()

@@ -26,9 +26,7 @@ func runInserts(t *testing.T, age Age, write func()) (completed, running int) {
 			c.Init(nil, packets)
 			defer c.Release()
 			request := PacketRequest{Bytes: 1 << 20, Inserts: true, Age: age, Timeout: time.Hour, Notify: func(bool) {}}
-			unread := request
-			unread.Inserts = false
-			for ctx.Err() == nil && c.ReservePacket(ctx, unread) == nil && c.ReservePacket(ctx, request) == nil {
+			for ctx.Err() == nil && c.ReservePacket(ctx, request) == nil {
 				write()
 				done.Add(1)
 				c.Release()
