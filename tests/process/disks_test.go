@@ -199,6 +199,9 @@ func TestFullDiskWithBinaryLog(t *testing.T) {
 	require.Eventually(t, func() bool { after, err = logged(); return err == nil }, patience, commandTick)
 	require.Equal(t, 2*rows, after-before)
 
+	require.Zero(t, p.stop(t)) // the space for a restart on so small a disk does not hold a full memtable
+	p = start(t, dir, flags...)
+	db = p.open(t)
 	free := disk.fill(t)
 	require.Eventually(t, func() bool {
 		_, err := os.Stat(filepath.Join(dir, "store-1", "space_placeholder_file"))
