@@ -43,6 +43,14 @@ func TestWindowsOfSeveralFiles(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, count*rows, n)
 
+	task, err := table.Plan(t.Context(), query{}.request(table))
+	require.NoError(t, err)
+	leaf, err := task.Open(access, &executor.Env{Memory: process.Query(0)}, nil)
+	require.NoError(t, err)
+	require.NoError(t, executor.EachBatch(t.Context(), leaf, func(executor.Batch) error { return nil }))
+	require.Zero(t, process.Values().Used(), "a scan that has ended keeps no window, although a union closes it later")
+	require.NoError(t, leaf.Close())
+
 	process.SetCeiling(executor.Ceiling{Bytes: window / 2})
 	_, err = describe()
 	require.ErrorContains(t, err, "memory-limit")

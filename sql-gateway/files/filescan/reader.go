@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -33,6 +34,9 @@ type reader struct {
 	partMax    int64
 	pieceBytes int
 	ahead      prefetcher
+	// unfinished counts the parts that NextPart has returned, less the calls of finishPart. ended is set once there are no more.
+	unfinished atomic.Int64
+	ended      atomic.Bool
 
 	mu     sync.Mutex
 	filter *zonemap.Filter
@@ -101,7 +105,20 @@ func (r *reader) NextPart(ctx context.Context) (executor.Part, error) {
 		return executor.Part{}, err
 	}
 	part, err := r.ahead.next(ctx, r.env.Slot)
+	if err == nil {
+		r.unfinished.Add(1)
+	} else if errors.Is(err, io.EOF) && !r.ended.Swap(true) {
+		r.finishPart()
+	}
 	return part, r.Explain(ctx, err)
+}
+
+// finishPart counts the end of a part, or that of the list of parts. After the last, the scan needs no windows, although its
+// statement may close it much later.
+func (r *reader) finishPart() {
+	if r.unfinished.Add(-1) < 0 {
+		r.opener.memory.release()
+	}
 }
 
 // produce adds the parts of a split to its stream.

@@ -222,11 +222,13 @@ func (s *pieceScan) LoadEncoded(col int, sel []int32) error { return s.Load(col,
 
 // Close implements executor.Operator.
 func (s *pieceScan) Close() error {
+	reader := s.reader // another goroutine may reuse s
 	putBuffer(s.buffer)
 	s.reader.opener.counters.Add(Counts{BadRows: s.records.BadRows})
 	if cap(s.buffer) <= 4*s.reader.pieceBytes { // else its buffers have grown as large
 		s.reader.keep(s)
 	}
+	reader.finishPart()
 	return nil
 }
 
