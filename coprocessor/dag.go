@@ -55,6 +55,8 @@ type dagRun struct {
 	withheld atomic.Int32
 	// hasWideRows is set once it has joined a charge of Endpoint.wideRows.
 	hasWideRows atomic.Bool
+	// hasSent is set before the first row goes to sink.
+	hasSent atomic.Bool
 }
 
 // runDAG executes a DAG request, given the rows of its receivers or not. Rows go to sink, or into the response where that is nil.
@@ -126,6 +128,9 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 	}
 	if err != nil {
 		evaluation = r.e.holders.explain(evaluation, r.view.opts.TS, r.e.opts.Memory.Limit())
+		if executor.IsValueRefusal(evaluation) && !r.hasSent.Load() {
+			evaluation = executor.BeforeRows(evaluation)
+		}
 		out.response.Error = &tipb.Error{Code: int32(evaluation.Code), Msg: evaluation.Message}
 		finished = true
 	}
@@ -197,12 +202,14 @@ func (r *dagRun) newEnv(ctx context.Context) {
 		memory   executor.Memory
 		expr     expr.Context
 		buffers  expr.Buffers
+		values   runValues
 		warnings expr.Warnings
 		wasm     wasm.Env
 	})
 	all.memory.Init(r.e.opts.Memory, r.e.memoryMax.Load())
-	all.buffers.Init(all.memory.Values())
-	all.buffers.ChargeRowsTo(r)
+	all.values = runValues{all.memory.Values(), ctx, r}
+	all.buffers.Init(&all.values)
+	all.buffers.ChargeRowsTo(&all.values)
 	all.warnings.Limit = int(min(r.dag.GetMaxWarningCount(), warningsMax))
 	all.wasm = r.e.wasmEnv(ctx, &all.memory)
 	all.expr = expr.Context{
@@ -289,7 +296,11 @@ func (r *dagRun) pull(ctx context.Context, out *output) (finished bool, err erro
 			return len(r.readers) == 0 || !r.main().stopped, out.flush(ctx)
 		}
 		if m := executor.AsMorsels(err); m != nil { // no Limit is above it, and there are no pages
-			if err := m.Run(ctx, r.env, r.offsets, func(b executor.Batch) error { return out.pass(ctx, b, true) }); err != nil {
+			pass := func(b executor.Batch) error {
+				r.noteSending(b)
+				return out.pass(ctx, b, true)
+			}
+			if err := m.Run(ctx, r.env, r.offsets, pass); err != nil {
 				return false, err
 			}
 			continue
@@ -323,7 +334,14 @@ func (r *dagRun) emit(ctx context.Context, out *output, b executor.Batch, last b
 		}
 		r.checksLocksLate = false
 	}
+	r.noteSending(b)
 	return out.add(ctx, b)
+}
+
+func (r *dagRun) noteSending(b executor.Batch) {
+	if r.sink != nil && b.Len() > 0 && !r.hasSent.Load() {
+		r.hasSent.Store(true)
+	}
 }
 
 // pageSize is the number of rows after which a page may end. Where an executor keeps rows back, what was read is not what

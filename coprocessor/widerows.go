@@ -1,6 +1,7 @@
 package coprocessor
 
 import (
+	"context"
 	"sync"
 
 	"github.com/scree-db/scree/executor"
@@ -22,12 +23,15 @@ type wideRows struct {
 }
 
 type wideRowCharge struct {
-	held     charge.Held
-	requests int
+	values   *executor.Values
+	requests int // guarded by wideRows.mu
+
+	mu   sync.Mutex // held while a request waits for room
+	held charge.Held
 }
 
-// cover charges for a batch of a request at ts. joined is false for its first one, and the request must then call leave.
-func (w *wideRows) cover(process *executor.Memory, ts uint64, joined bool, bytes int) error {
+// find returns the charge of the requests at ts. joined is false for the first call of a request, which must then call leave.
+func (w *wideRows) find(process *executor.Memory, ts uint64, joined bool) *wideRowCharge {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	c := w.byTS[ts]
@@ -35,13 +39,21 @@ func (w *wideRows) cover(process *executor.Memory, ts uint64, joined bool, bytes
 		if w.byTS == nil {
 			w.byTS = map[uint64]*wideRowCharge{}
 		}
-		c = &wideRowCharge{held: charge.Held{Account: process.Query(0).Values()}}
+		c = &wideRowCharge{values: process.Query(0).Values()}
 		w.byTS[ts] = c
 	}
 	if !joined {
 		c.requests++
 	}
-	return c.held.Cover(min(wideRowCopies*bytes, int(process.Values().Ceiling()/wideRowShare)))
+	return c
+}
+
+// cover charges for a batch through an account of c.values.
+func (c *wideRowCharge) cover(through charge.Account, bytes int) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.held.Account = through
+	return c.held.Cover(min(wideRowCopies*bytes, int(c.values.Ceiling()/wideRowShare)))
 }
 
 func (w *wideRows) leave(ts uint64) {
@@ -54,9 +66,28 @@ func (w *wideRows) leave(ts uint64) {
 	}
 }
 
+// runValues is the charge.Account with which a request charges some values. It waits for room once the request has sent rows.
+type runValues struct {
+	*executor.Values
+	ctx context.Context
+	r   *dagRun
+}
+
+// Grow implements charge.Account.
+func (v *runValues) Grow(n int64) error {
+	err := v.Values.Grow(n)
+	if err == nil || !v.r.hasSent.Load() {
+		return err
+	}
+	defer v.r.e.opts.Scheduler.AddSlot()() // the holders of the memory need slots to finish
+	return v.GrowPatiently(v.ctx, n)
+}
+
 // CoverRows implements expr.RowAccount.
-func (r *dagRun) CoverRows(bytes int) error {
-	return r.e.wideRows.cover(r.e.opts.Memory, r.view.opts.TS, r.hasWideRows.Swap(true), bytes)
+func (v *runValues) CoverRows(bytes int) error {
+	r := v.r
+	c := r.e.wideRows.find(r.e.opts.Memory, r.view.opts.TS, r.hasWideRows.Swap(true))
+	return c.cover(&runValues{c.values, v.ctx, r}, bytes)
 }
 
 // releaseValues gives back the charges for the values of a run.

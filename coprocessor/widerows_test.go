@@ -14,12 +14,16 @@ func TestWideRowsOfOneTransactionShareTheirCharge(t *testing.T) {
 	var w wideRows
 	process := executor.NewMemory(0)
 	process.SetCeiling(executor.Ceiling{Bytes: ceiling})
+	cover := func(ts uint64, bytes int) error {
+		c := w.find(process, ts, false)
+		return c.cover(c.values, bytes)
+	}
 	for ts := range uint64(wideRowShare) {
 		for range requests {
-			require.NoError(t, w.cover(process, ts, false, 2*ceiling))
+			require.NoError(t, cover(ts, 2*ceiling))
 		}
 	}
-	require.True(t, executor.IsMemoryContention(w.cover(process, wideRowShare, false, 1<<20)))
+	require.True(t, executor.IsMemoryContention(cover(wideRowShare, 1<<20)))
 	w.leave(wideRowShare)
 	for ts := range uint64(wideRowShare) {
 		for range requests {

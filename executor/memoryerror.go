@@ -11,6 +11,9 @@ import (
 const (
 	sharedLimit = "for all queries together"
 	storeBusy   = ", of which other transactions hold a part in the store"
+	beforeRows  = ", before the first row of a request"
+	valuesLimit = "memory-limit leaves for large values"
+	cancelled   = "Your query has been cancelled due to exceeding the allowed memory limit "
 )
 
 func (m *Memory) exceeded() error {
@@ -30,6 +33,17 @@ func (m *Memory) exceededAlone() error {
 
 // IsMemoryContention reports whether err refuses memory that the query might get if other queries released theirs.
 func IsMemoryContention(err error) bool { return isRefusal(err, sharedLimit) }
+
+// IsValueRefusal reports whether err is such a refusal by Values.Grow.
+func IsValueRefusal(err error) bool { return isRefusal(err, valuesLimit) }
+
+// BeforeRows returns the refusal e with the addition that the request has sent no rows, and so can be repeated.
+func BeforeRows(e *value.Error) *value.Error {
+	return &value.Error{Code: e.Code, Message: e.Message + beforeRows}
+}
+
+// IsBeforeRows reports whether err was made by BeforeRows.
+func IsBeforeRows(err error) bool { return isRefusal(err, beforeRows) }
 
 // StoreBusy returns the refusal e with the addition that other transactions hold the store's memory.
 func StoreBusy(e *value.Error) *value.Error {

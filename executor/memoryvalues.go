@@ -1,9 +1,12 @@
 package executor
 
 import (
+	"context"
 	"sync/atomic"
+	"time"
 
 	"github.com/scree-db/scree/codec/value"
+	"github.com/scree-db/scree/internal/clock"
 )
 
 // Values is the side of a Memory that counts large values on their way: results of functions, wide rows, and the records and
@@ -57,7 +60,28 @@ func (v *Values) Ceiling() int64 {
 }
 
 // Grow charges n bytes. Beyond the ceiling it fails with MySQL error 8175 and charges nothing.
-func (v *Values) Grow(n int64) error {
+func (v *Values) Grow(n int64) error { return v.grow(n, false) }
+
+// patience is how long GrowPatiently waits. Statements that hold values may be waiting for each other.
+const patience = 20 * time.Second
+
+// GrowPatiently is Grow for work that has sent rows, and so cannot be repeated. It may exceed the ceiling by half, which keeps other
+// work from beginning. Beyond that it waits for room.
+func (v *Values) GrowPatiently(ctx context.Context, n int64) error {
+	const poll = 10 * time.Millisecond
+	for waited := time.Duration(0); ; waited += poll {
+		if err := v.grow(n, true); !IsValueRefusal(err) {
+			return err
+		} else if waited >= patience {
+			return value.Errorf(value.CodeMemoryQuota, cancelled+sharedLimit+": it has waited %v for room for its values", patience)
+		}
+		if err := clock.Sleep(ctx, poll); err != nil {
+			return err
+		}
+	}
+}
+
+func (v *Values) grow(n int64, hasSent bool) error {
 	if v == nil {
 		return nil
 	}
@@ -70,7 +94,7 @@ func (v *Values) Grow(n int64) error {
 		query = max(n, largeBytes+1)
 	}
 	c := process.values.ceiling.Load()
-	if c != nil && all+min(process.held(), process.Limit()) > c.boundFor(query) {
+	if c != nil && all+min(process.held(), process.Limit()) > c.boundFor(query, hasSent) {
 		v.values.refused.Store(v.Used())
 		v.Shrink(n)
 		return c.exceeded(query)
@@ -108,20 +132,22 @@ func (m *Memory) Demand() int64 {
 
 // boundFor returns the ceiling for a query with so many bytes of values. An eighth more is left for those with ordinary batches, so
 // that large values cannot make them fail.
-func (c *Ceiling) boundFor(query int64) int64 {
-	if query <= largeBytes {
-		return c.Bytes + c.Bytes/8
+func (c *Ceiling) boundFor(query int64, hasSent bool) int64 {
+	switch {
+	case query <= largeBytes:
+		return c.Bytes + c.Bytes/2 + c.Bytes/8
+	case hasSent:
+		return c.Bytes + c.Bytes/2
 	}
 	return c.Bytes
 }
 
 // exceeded is the error of a query that needs so many bytes for its values.
 func (c *Ceiling) exceeded(needed int64) error {
-	const cancelled = "Your query has been cancelled due to exceeding the allowed memory limit "
 	if needed > c.Bytes {
 		return value.Errorf(value.CodeMemoryQuota,
 			cancelled+"for a single SQL query: its values need more than the %d bytes that memory-limit leaves for them", c.Bytes)
 	}
 	return value.Errorf(value.CodeMemoryQuota,
-		cancelled+sharedLimit+": the %d bytes that memory-limit leaves for large values", c.Bytes)
+		cancelled+sharedLimit+": the %d bytes that "+valuesLimit, c.Bytes)
 }

@@ -2,6 +2,8 @@ package executor
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -38,4 +40,23 @@ func TestValuesStayBelowTheCeiling(t *testing.T) {
 	require.NoError(t, second.Values().Grow(mib), "ordinary batches have a reserve")
 	first.Values().Shrink(54 * mib)
 	require.NoError(t, second.Values().Grow(50*mib))
+}
+
+// Work that has sent rows goes beyond the ceiling, and then waits for room.
+func TestValuesOfBegunWork(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const mib = 1 << 20
+		process := NewMemory(20 * mib)
+		process.SetCeiling(Ceiling{Bytes: 64 * mib})
+		holder, begun := process.Query(0).Values(), process.Query(0).Values()
+		require.NoError(t, holder.Grow(60*mib))
+		require.True(t, IsValueRefusal(begun.Grow(30*mib)))
+		require.NoError(t, begun.GrowPatiently(t.Context(), 30*mib))
+		require.NoError(t, process.Query(0).Values().Grow(mib), "ordinary batches have a reserve")
+
+		require.ErrorContains(t, begun.GrowPatiently(t.Context(), 30*mib), "it has waited")
+		time.AfterFunc(time.Second, func() { holder.Shrink(60 * mib) })
+		require.NoError(t, begun.GrowPatiently(t.Context(), 30*mib))
+		require.EqualValues(t, 61*mib, process.Values().Used())
+	})
 }

@@ -82,3 +82,17 @@ func (e *execution) retryWithMemory(err error) (bool, error) {
 	}
 	return again, err
 }
+
+// statementValues is the charge.Account for the large values of an attempt. It waits for room if the statement cannot run again.
+type statementValues struct{ e *execution }
+
+// Grow implements charge.Account.
+func (v statementValues) Grow(n int64) error {
+	if a := v.e.admission; a != nil && a.irreversible.Load() {
+		return v.e.memory.Values().GrowPatiently(v.e.ctx, n)
+	}
+	return v.e.memory.Values().Grow(n)
+}
+
+// Shrink implements charge.Account.
+func (v statementValues) Shrink(n int64) { v.e.memory.Values().Shrink(n) }

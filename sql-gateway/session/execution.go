@@ -160,7 +160,7 @@ func (s *Session) newExecution(ctx context.Context, st *statement, m *measuremen
 		e.reads.Purpose = transaction.Change
 	}
 	if e.admission != nil {
-		e.reads.Ticket = &e.admission.ticket
+		e.reads.Ticket, e.reads.Unrepeatable = &e.admission.ticket, &e.admission.irreversible
 		e.env.Memory.Observe(&e.admission.ticket)
 	}
 	e.wasm = wasm.Env{Context: ctx, Cache: s.gw.Modules, Source: s.gw.ReadModule, Memory: e.env.Memory}

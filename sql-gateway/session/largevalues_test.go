@@ -47,6 +47,21 @@ func TestLongStringsAreCharged(t *testing.T) {
 	require.Zero(t, a.memory.Values().Used())
 }
 
+// A result that has begun cannot wait in the queue, so it is finished although others hold the memory for values.
+func TestBegunResultIsFinished(t *testing.T) {
+	parallel(t)
+	const ceiling = 16 << 20
+	a := newAdmissionTest(t)
+	a.memory.SetCeiling(executor.Ceiling{Bytes: ceiling})
+	c := a.connect("create table late (id int primary key, v longtext)", "insert into late select id, pad from big",
+		"insert into late values (10001, repeat('a', 1500000)), (10002, repeat('b', 1500000)), (10003, repeat('c', 1500000))")
+	defer a.connect("drop table late")
+	other := a.memory.Query(0).Values()
+	require.NoError(t, other.Grow(ceiling-1<<20))
+	defer other.Shrink(ceiling - 1<<20)
+	require.Len(t, lines(t, c.Conn, "select v from late order by id"), 8192+3)
+}
+
 // A statement that could not fit in the process is refused before it is parsed. Commas in strings and rows are no lists.
 func TestStatementsThatCannotFit(t *testing.T) {
 	parallel(t)

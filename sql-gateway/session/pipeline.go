@@ -168,7 +168,7 @@ func (e *execution) runAttempt() error {
 
 // chargeBuffers makes the attempt's expressions charge their long results. The caller releases m.buffers.
 func (e *execution) chargeBuffers() {
-	e.m.buffers.Init(e.memory.Values())
+	e.m.buffers.Init(statementValues{e})
 	e.m.buffers.ChargeRows(e.memory.Values().Ceiling() / 5 * 3) // the rest is left to smaller values
 	e.expr.Buffers = &e.m.buffers
 }

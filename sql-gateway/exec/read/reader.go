@@ -70,6 +70,8 @@ type Reader struct {
 	Group *atomic.Pointer[resourcegroup.Statement]
 	// Ticket is nil for a statement that does not queue for memory.
 	Ticket *admission.Ticket
+	// Unrepeatable is that of distsql.Request.
+	Unrepeatable *atomic.Bool
 	// Tally counts the work of the reads, and StartTS receives the start timestamp of their transaction.
 	Tally   *distsql.Tally
 	StartTS *uint64

@@ -28,14 +28,15 @@ func (r *Reader) request(txn *kvclient.Txn, req *exec.ReadRequest) *distsql.Requ
 	out := &distsql.Request{
 		DAG: req.DAG, Given: req.Given, Fields: req.Fields, Ranges: req.Ranges, TS: txn.ReadTS(), From: r.Replicas(resultSize(req)),
 		KeepOrder: req.KeepOrder, Desc: req.Desc, Few: req.Rows <= fewRows, Prepared: req.Prepared,
-		Concurrency: int(r.Vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
-		Memory:      r.Exec.Memory,
-		Admission:   r,
-		Env:         req.Stats.Env(r.Exec),
-		Warn:        r.warn,
-		Tally:       r.tallyOf(req.Table),
-		LookedUp:    req.LookedUp,
-		ManyGroups:  r.hasManyGroups(req),
+		Concurrency:  int(r.Vars.At(sysvar.TiDBDistSQLScanConcurrency).Int),
+		Memory:       r.Exec.Memory,
+		Admission:    r,
+		Unrepeatable: r.Unrepeatable,
+		Env:          req.Stats.Env(r.Exec),
+		Warn:         r.warn,
+		Tally:        r.tallyOf(req.Table),
+		LookedUp:     req.LookedUp,
+		ManyGroups:   r.hasManyGroups(req),
 	}
 	if g := r.Group.Load(); g != nil {
 		out.Governor = pausingGovernor{g, r.Ticket}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pingcap/kvproto/pkg/coprocessor"
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
@@ -66,6 +67,8 @@ type Request struct {
 	Memory *executor.Memory
 	// Admission is awaited once the rows turn out to be many, or Memory to be large; nil: the request never waits.
 	Admission Admission
+	// Unrepeatable, if not nil, is set once the statement cannot run again.
+	Unrepeatable *atomic.Bool
 	// Env is for joins that a store has no room for, and so run here; nil: then they fail with executor.ErrNoRoom.
 	Env *executor.Env
 	// Governor holds the request to the limits of a resource group; nil: there are none.
@@ -107,6 +110,7 @@ func Select(ctx context.Context, c *kvclient.Client, req *Request) (executor.Ope
 		workers = c.Concurrency()
 	}
 	s := &selector{req: req, data: data, snap: c.Snapshot(req.TS).From(req.From), client: c, workers: min(workers, len(tasks))}
+	s.several = len(tasks) > 1
 	if req.Governor != nil {
 		s.snap.InGroup(req.Governor.Control)
 	}
@@ -191,6 +195,7 @@ type selector struct {
 	snap    *kvclient.Snapshot
 	client  *kvclient.Client
 	workers int
+	several bool            // there is more than one task
 	to      *Destination    // where the rows go in an Exchange; nil: to the gateway
 	parts   *broadcastParts // nil: all requests get req.Given
 	ctx     context.Context
@@ -289,7 +294,7 @@ func (s *selector) askAll(t kvclient.Task, out *stream) error {
 		if err := context.Cause(s.ctx); err != nil {
 			return err
 		}
-		rest, err := s.ask(bo, todo[0], out)
+		rest, err := s.askWithRoom(bo, todo[0], out)
 		if err != nil {
 			return err
 		}
@@ -324,7 +329,10 @@ func (s *selector) ask(bo *kvclient.Backoff, t kvclient.Task, out *stream) (rest
 	if err != nil || len(rest) > 0 {
 		return rest, err
 	}
-	return nil, s.finish(resp)
+	if err = s.finish(resp); err != nil && s.to == nil && executor.IsBeforeRows(err) {
+		return nil, noRoomError{err}
+	}
+	return nil, err
 }
 
 // enqueue queues a dense batch that belongs to the gateway.
