@@ -127,7 +127,8 @@ func (r *dagRun) execute(ctx context.Context) (*coprocessor.Response, error) {
 		return nil, err
 	}
 	if err != nil {
-		evaluation = r.e.holders.explain(evaluation, r.view.opts.TS, r.e.opts.Memory.Limit())
+		ts := r.view.opts.TS
+		evaluation = r.e.holders.explain(evaluation, ts, r.e.opts.Memory.Limit(), r.e.wideRows.heldByOthers(ts))
 		if executor.IsValueRefusal(evaluation) && !r.hasSent.Load() {
 			evaluation = executor.BeforeRows(evaluation)
 		}

@@ -32,14 +32,14 @@ func (h *memoryHolders) remove(account *executor.Memory) {
 // busyShare is the part of the store's memory, 1/8, from which the requests of other transactions are worth waiting for.
 const busyShare = 8
 
-// explain marks e as temporary if it refuses memory to a request at ts, and other transactions hold much of limit.
-func (h *memoryHolders) explain(e *value.Error, ts uint64, limit int64) *value.Error {
+// explain marks e as temporary if it refuses memory to a request at ts, and other transactions hold much of limit. others is
+// what they hold apart from their requests' accounts.
+func (h *memoryHolders) explain(e *value.Error, ts uint64, limit, others int64) *value.Error {
 	if !executor.IsMemoryContention(e) {
 		return e
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	var others int64
 	for account, at := range h.accounts {
 		if at != ts {
 			others += account.Used() + account.Values().Used()

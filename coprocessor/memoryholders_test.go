@@ -20,10 +20,10 @@ func TestRefusalNamesOtherTransactions(t *testing.T) {
 
 	var holders memoryHolders
 	holders.add(holder, holderTS)
-	require.False(t, executor.IsStoreBusy(holders.explain(refusal, holderTS, limit)))
-	busy := holders.explain(refusal, otherTS, limit)
+	require.False(t, executor.IsStoreBusy(holders.explain(refusal, holderTS, limit, 0)))
+	busy := holders.explain(refusal, otherTS, limit, 0)
 	require.True(t, executor.IsStoreBusy(busy))
 	require.True(t, executor.IsMemoryContention(busy))
 	holders.remove(holder)
-	require.False(t, executor.IsStoreBusy(holders.explain(refusal, otherTS, limit)))
+	require.False(t, executor.IsStoreBusy(holders.explain(refusal, otherTS, limit, 0)))
 }

@@ -56,6 +56,18 @@ func (c *wideRowCharge) cover(through charge.Account, bytes int) error {
 	return c.held.Cover(min(wideRowCopies*bytes, int(c.values.Ceiling()/wideRowShare)))
 }
 
+// heldByOthers returns the sum of the charges at other timestamps.
+func (w *wideRows) heldByOthers(ts uint64) (bytes int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for at, c := range w.byTS {
+		if at != ts {
+			bytes += c.values.Used()
+		}
+	}
+	return bytes
+}
+
 func (w *wideRows) leave(ts uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -24,6 +24,7 @@ func TestWideRowsOfOneTransactionShareTheirCharge(t *testing.T) {
 		}
 	}
 	require.True(t, executor.IsMemoryContention(cover(wideRowShare, 1<<20)))
+	require.EqualValues(t, ceiling, w.heldByOthers(wideRowShare))
 	w.leave(wideRowShare)
 	for ts := range uint64(wideRowShare) {
 		for range requests {

@@ -18,7 +18,9 @@ type admissionState struct {
 	irreversible atomic.Bool
 	// mayLock is set if the transaction had locks before the statement, or the statement has asked for some.
 	mayLock atomic.Bool
-	s       *Session
+	// hadLocks is the first of these cases.
+	hadLocks bool
+	s        *Session
 }
 
 // LockAge implements admission.Owner.
@@ -40,7 +42,8 @@ func (s *Session) beginAdmission(st *statement, m *measurement) bool {
 			m.admission.ticket.Init(s.gw.Admission, s.vars.At(sysvar.ScreeMemoryWaitTimeout).Seconds())
 			s.admission = &m.admission
 			s.admission.s, s.admission.ticket.Owner = s, s.admission
-			s.admission.mayLock.Store(s.txn.TablesInUse() > 0 || s.instanceLock.Held())
+			s.admission.hadLocks = s.txn.TablesInUse() > 0 || s.instanceLock.Held()
+			s.admission.mayLock.Store(s.admission.hadLocks)
 			return true
 		}
 	}
@@ -76,6 +79,10 @@ func (e *execution) retryWithMemory(err error) (bool, error) {
 		return false, err
 	}
 	refusal := admission.Refusal{Peak: e.env.Memory.Demand(), StoreBusy: executor.IsStoreBusy(err), HoldsLocks: e.s.txn.Underway()}
+	if values := e.s.gw.Memory.Values(); executor.IsValueRefusal(err) {
+		const busyShare = 8
+		refusal.ValuesBusy = refusal.StoreBusy || values.Used() > values.Ceiling()/busyShare
+	}
 	again, waitErr := e.admission.ticket.Retry(e.ctx, refusal, e.s.process.SetWaitingForMemory)
 	if waitErr != nil {
 		return false, waitErr
@@ -83,12 +90,13 @@ func (e *execution) retryWithMemory(err error) (bool, error) {
 	return again, err
 }
 
-// statementValues is the charge.Account for the large values of an attempt. It waits for room if the statement cannot run again.
+// statementValues is the charge.Account for the large values of an attempt. A statement that cannot run again gets more
+// than others, and so does one whose waiters may hold the memory.
 type statementValues struct{ e *execution }
 
 // Grow implements charge.Account.
 func (v statementValues) Grow(n int64) error {
-	if a := v.e.admission; a != nil && a.irreversible.Load() {
+	if a := v.e.admission; a != nil && (a.hadLocks || a.irreversible.Load()) {
 		return v.e.memory.Values().GrowPatiently(v.e.ctx, n)
 	}
 	return v.e.memory.Values().Grow(n)

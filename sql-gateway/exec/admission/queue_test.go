@@ -319,3 +319,20 @@ func TestWaitForOutsideMemory(t *testing.T) {
 		})
 	}
 }
+
+// Statements that wait for the large values of others run together afterwards, however long they have waited.
+func TestWaitForValues(t *testing.T) {
+	run(t, func(f *fixture) {
+		running, begin := f.fill(), time.Now()
+		for range 10 {
+			for _, s := range running {
+				s.retry(Refusal{ValuesBusy: true, HoldsLocks: true})
+			}
+			for _, s := range running {
+				require.NoError(f, <-s.result)
+			}
+			f.requireCounts(slots, 0)
+		}
+		require.InDelta(f, 7.5, time.Since(begin).Seconds(), 0.01)
+	})
+}

@@ -29,6 +29,8 @@ const (
 	// The pause before a statement runs alone once more doubles from backoffMin to backoffMax.
 	backoffMin = 100 * time.Millisecond
 	backoffMax = 10 * time.Second
+	// valuesBackoffMax takes the place of backoffMax after Refusal.ValuesBusy.
+	valuesBackoffMax = time.Second
 )
 
 // Age orders the sessions that hold locks. The smaller one is older, and 0 is not used.
@@ -146,6 +148,9 @@ type Refusal struct {
 	// HoldsLocks is set if other statements may be waiting for this one. It then waits for no memory outside of the queue, because
 	// these statements may hold that memory.
 	HoldsLocks bool
+	// ValuesBusy is set if others held the memory for large values. They may hold it without a reservation, such as for slow clients,
+	// so running alone would not help. The statement tries again after a pause.
+	ValuesBusy bool
 }
 
 // Retry is called after a refused attempt has released its memory. It waits for a larger reservation, ahead of all statements that
@@ -167,7 +172,7 @@ func (t *Ticket) requeue(ctx context.Context, r Refusal, notify func(waits bool)
 	defer q.mu.Unlock()
 	limit := q.memory.Limit()
 	exclusive := (t.state == admitted || t.state == lapsed) && t.size >= limit
-	if exclusive && (r.HoldsLocks || !t.wasDisplaced(r, limit)) {
+	if exclusive && !r.ValuesBusy && (r.HoldsLocks || !t.wasDisplaced(r, limit)) {
 		return false, nil
 	}
 	if t.state == expired {
@@ -175,15 +180,18 @@ func (t *Ticket) requeue(ctx context.Context, r Refusal, notify func(waits bool)
 	}
 	// Half as many statements fit beside the new reservation. That also relieves a store, whose memory is unknown here.
 	size := 2 * max(t.size, r.Peak)
-	if t.state == admitted {
+	longest := backoffMax
+	if r.ValuesBusy {
+		size, longest = max(t.size, 2*r.Peak), valuesBackoffMax
+	} else if t.state == admitted {
 		size = max(size, 2*limit/int64(len(q.admitted)))
 	}
 	q.withdraw(t, outside)
 	t.size = min(size, limit)
-	if exclusive {
+	if exclusive || r.ValuesBusy {
 		// The memory belongs to cursors, loads, paused statements or other gateways. Statements that need less go first.
 		q.dispatch()
-		t.backoff, t.since = min(max(2*t.backoff, backoffMin), backoffMax), time.Now()
+		t.backoff, t.since = min(max(2*t.backoff, backoffMin), longest), time.Now()
 		q.stats.Waiting++
 		err := t.block(ctx, nil, min(t.backoff, t.patience), notify)
 		if q.endWait(t); err != nil {
