@@ -108,7 +108,7 @@ func compareRecorded(ctx context.Context, t *testing.T, path string, rewrite fun
 	require.NoError(t, lines.Err())
 	require.Positive(t, asked)
 	if *oursDSN == "" {
-		require.Positive(t, broadcasts["ON"])
+		require.Equal(t, path == recordedQueriesFile, broadcasts["ON"] > 0, "only these queries have joins")
 		require.Zero(t, broadcasts["OFF"])
 	}
 }
