@@ -65,8 +65,8 @@ func (v *Values) Grow(n int64) error { return v.grow(n, false) }
 // patience is how long GrowPatiently waits. Statements that hold values may be waiting for each other.
 const patience = 20 * time.Second
 
-// GrowPatiently is Grow for work that has sent rows, and so cannot be repeated. It may exceed the ceiling by half, which keeps other
-// work from beginning. Beyond that it waits for room.
+// GrowPatiently is Grow for work that has sent rows, and so cannot be repeated. It may exceed the ceiling by half, which keeps
+// other work from beginning. Beyond that it waits for room.
 func (v *Values) GrowPatiently(ctx context.Context, n int64) error {
 	const poll = 10 * time.Millisecond
 	for waited := time.Duration(0); ; waited += poll {
