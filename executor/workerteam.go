@@ -135,7 +135,7 @@ func (t *workerTeam) next(ctx context.Context) (Batch, error) {
 
 func (t *workerTeam) stepOrWait(ctx context.Context) error {
 	if t.step(ctx) {
-		t.env.Parallel.Yield(ctx)
+		t.env.Parallel.BetweenSteps(ctx)
 		return cmp.Or(t.morsels.slot, t.env.Slot).Yield(ctx)
 	}
 	select {

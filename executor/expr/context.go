@@ -11,7 +11,6 @@ import (
 	"github.com/scree-db/scree/codec/value"
 	"github.com/scree-db/scree/executor/optimization"
 	"github.com/scree-db/scree/executor/wasm"
-	"github.com/scree-db/scree/internal/charge"
 )
 
 // Context is what a statement gives to the evaluation of its expressions. One goroutine at a time.
@@ -34,7 +33,7 @@ type Context struct {
 	// Err is what ended the query, nil before: its context's. Functions of many or long strings ask it; nil: there is no end.
 	Err func() error
 	// Memory is charged while a call holds much more memory than its arguments take; nil: there is no limit.
-	Memory charge.Account
+	Memory Account
 	// Buffers is charged for long results; nil: there is no limit.
 	Buffers *Buffers
 	// Session is what functions with effects act on; nil on a store.
@@ -45,6 +44,13 @@ type Context struct {
 	Wasm *wasm.Env
 	// DisabledRules are the optimizer rules of an optimization.Set. Its fast paths are part of Flags.
 	DisabledRules optimization.Rules
+}
+
+// Account is the memory of a statement: *executor.Memory.
+type Account interface {
+	// Grow charges n bytes, or fails with error 8175.
+	Grow(n int64) error
+	Shrink(n int64)
 }
 
 // Settings are the values of a Context for which expressions and plans are compiled. They can be compared with ==.

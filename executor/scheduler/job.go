@@ -146,14 +146,14 @@ func (q Query) ForEach(ctx context.Context, n int, f func(worker, task int) erro
 	})
 	j.Offer(max(n-1, 0))
 	for l.step() {
-		q.Yield(ctx)
+		q.BetweenSteps(ctx)
 	}
 	j.Close()
 	return l.err
 }
 
-// Yield is for the owner of a job, between its steps. At times, it lets goroutines run that wait for the network.
-func (q Query) Yield(ctx context.Context) {
+// BetweenSteps is called by the owner of a job. At times, it lets goroutines run that wait for the network.
+func (q Query) BetweenSteps(ctx context.Context) {
 	s := q.Scheduler
 	if s == nil || s.busy.Load() < s.cores-1 { // an idle processor polls the network
 		overload.Yield(ctx)

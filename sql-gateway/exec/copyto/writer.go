@@ -262,7 +262,7 @@ func (w *writer) step() bool {
 func (w *writer) writeFirst() error {
 	c := w.queue[0]
 	for !c.isDone() && w.step() {
-		w.parallel.Yield(w.ctx)
+		w.parallel.BetweenSteps(w.ctx)
 	}
 	<-c.done // helpers have the remaining pieces
 	w.mu.Lock()
