@@ -7,7 +7,7 @@ import (
 	"github.com/scree-db/scree/executor"
 )
 
-// memoryHolders knows which transactions hold the store's memory. Requests never wait for memory, because their statement may hold
+// memoryHolders knows which transactions hold the store's memory. Operators never wait for memory, because their statement may hold
 // some through other requests. They fail, and the gateway needs to know whether another attempt can succeed.
 type memoryHolders struct {
 	mu       sync.Mutex

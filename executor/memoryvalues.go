@@ -130,8 +130,8 @@ func (m *Memory) Demand() int64 {
 	return max(m.Peak(), int64(part*float64(m.within.Limit())))
 }
 
-// boundFor returns the ceiling for a query with so many bytes of values. An eighth more is left for those with ordinary batches, so
-// that large values cannot make them fail.
+// boundFor returns the ceiling for a query with so many bytes of values. Work that has sent rows gets half as much again. An eighth
+// beyond that is left for ordinary batches, so that large values cannot make them fail.
 func (c *Ceiling) boundFor(query int64, hasSent bool) int64 {
 	switch {
 	case query <= largeBytes:

@@ -1,7 +1,7 @@
 // Package charge has the rule for memory whose size the input decides: it is charged to an account before it is allocated.
 //
-// Code that reads or computes values keeps a Held beside its buffers, and calls Cover before they grow. An account never waits.
-// It refuses with MySQL error 8175, and the caller passes that error on, so that the statement can run again later.
+// Code that reads or computes values keeps a Held beside its buffers, and calls Cover before they grow. An account refuses with
+// MySQL error 8175, which the caller passes on, so that the statement can run again later. It first waits if that is not possible.
 package charge
 
 // Account is the memory of a statement or a request. It is safe for concurrent use.
